@@ -267,10 +267,29 @@ func (s *Syncer) tableStatus(ctx context.Context, view View, stream fsm.Stream) 
 			}
 		}
 	}
-	if received, ok := receivedOf(ctx, view, stream, oldest); ok && received >= fsm.ClockSet { // else no node knew the time
+	if received := s.oldestReceived(ctx, view, stream, oldest); received >= fsm.ClockSet { // else no node knew the time
 		t.LagSeconds = max(0, time.Since(time.UnixMicro(received)).Seconds())
 	}
 	return t
+}
+
+// datedRow is a row and when it was received.
+type datedRow struct {
+	seq      fsm.Seq
+	received int64
+}
+
+// oldestReceived is receivedOf the oldest row of a backlog, 0 where that is not known. It is read
+// once: through an outage it stays the same, lies in a file, and is asked for every few seconds.
+func (s *Syncer) oldestReceived(ctx context.Context, view View, stream fsm.Stream, seq fsm.Seq) int64 {
+	if row := s.oldest[stream].Load(); row != nil && row.seq == seq {
+		return row.received
+	}
+	received, ok := receivedOf(ctx, view, stream, seq)
+	if ok {
+		s.oldest[stream].Store(&datedRow{seq, received})
+	}
+	return received
 }
 
 // settled are the rows of a stream that are in its table, or dropped for good.

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"skerry/cloudsync/delta"
@@ -61,6 +62,8 @@ type Syncer struct {
 	pauses   pauses
 	upkeep   [3]upkeep // of each table
 	attempts uint64    // to write rows into another file
+
+	oldest [2]atomic.Pointer[datedRow] // of the backlog of readings, and of frames
 
 	mu       sync.Mutex
 	progress progress // guarded by mu
