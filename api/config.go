@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"skerry/cluster"
+	"skerry/cluster/health"
 	"skerry/cluster/pki"
 	"skerry/fsm"
 )
@@ -45,6 +46,8 @@ type Config struct {
 	// Strangers are those whom this node's doors for devices did not let in, as a
 	// value for encoding/json. Optional.
 	Strangers func() any
+	// Events are what this node saw happen, in any order. Optional.
+	Events func() []health.Event
 	// Hosts are further names or addresses under which the door may be asked, with
 	// or without a port. Where it is not nil, no others are taken than these, those
 	// of the loopback, and the address that a connection came to.

@@ -102,6 +102,8 @@ func (d *door) routes() map[string]methods {
 		"/v1/data":                         {"DELETE": d.deleteMatching},
 		"/v1/retention":                    {"GET": d.getRetention, "PUT": bare(d.putRetention)},
 		"/v1/status":                       {"GET": bare(d.getStatus)},
+		"/v1/site":                         {"GET": bare(d.getSite)},
+		"/v1/events":                       {"GET": d.getEvents},
 		"/v1/members":                      {"GET": bare(d.getMembers)},
 		"/v1/members/{name}":               {"DELETE": d.deleteMember},
 		"/v1/members/{name}/vote":          {"POST": bare(d.postVote)},

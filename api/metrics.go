@@ -142,7 +142,8 @@ func oneIf(b bool) float64 {
 }
 
 var (
-	siteDesc    = prometheus.NewDesc("skerry_site_state", "0 where the site is healthy, 1 where it takes readings and something is wrong, 2 where it takes none; as this node sees it.", nil, nil)
+	levelDesc   = prometheus.NewDesc("skerry_site_level", "1 for the level of the verdict as this node sees it, 0 for the others: healthy, harmed (something is wrong) or down (no readings are taken).", []string{"level"}, nil)
+	reasonDesc  = prometheus.NewDesc("skerry_site_reason", "1 for each reason of the verdict, with the node that it lies with.", []string{"code", "node"}, nil)
 	membersDesc = prometheus.NewDesc("skerry_members", "Members this node knows of, by role and whether gossip sees them alive.", []string{"role", "alive"}, nil)
 	buildDesc   = prometheus.NewDesc("skerry_build_info", "Always 1; the labels say what runs here.", []string{"version", "node", "site"}, nil)
 )
@@ -151,7 +152,8 @@ func (c selfCollector) Describe(ch chan<- *prometheus.Desc) {
 	for _, g := range gauges {
 		ch <- g.desc
 	}
-	ch <- siteDesc
+	ch <- levelDesc
+	ch <- reasonDesc
 	ch <- membersDesc
 	ch <- buildDesc
 }
@@ -162,8 +164,7 @@ func (c selfCollector) Collect(ch chan<- prometheus.Metric) {
 		ch <- prometheus.MustNewConstMetric(g.desc, prometheus.GaugeValue, g.of(&s))
 	}
 	ch <- prometheus.MustNewConstMetric(buildDesc, prometheus.GaugeValue, 1, s.Version, s.Node, s.Site)
-	state := slices.Index([]health.State{health.Healthy, health.Harmed, health.Down}, c.self.Verdict().State)
-	ch <- prometheus.MustNewConstMetric(siteDesc, prometheus.GaugeValue, float64(state))
+	collectVerdict(ch, c.self.Verdict())
 	type kind struct {
 		role  string
 		alive bool
@@ -174,6 +175,19 @@ func (c selfCollector) Collect(ch chan<- prometheus.Metric) {
 	}
 	for k, n := range count {
 		ch <- prometheus.MustNewConstMetric(membersDesc, prometheus.GaugeValue, float64(n), k.role, fmt.Sprint(k.alive))
+	}
+}
+
+func collectVerdict(ch chan<- prometheus.Metric, v health.Verdict) {
+	for _, level := range []health.Level{health.Healthy, health.Harmed, health.Down} {
+		ch <- prometheus.MustNewConstMetric(levelDesc, prometheus.GaugeValue, oneIf(v.Level == level), string(level))
+	}
+	reasons := map[[2]string]bool{} // two cameras of a node are one
+	for _, r := range v.Reasons {
+		reasons[[2]string{r.Code, r.Node}] = true
+	}
+	for labels := range reasons {
+		ch <- prometheus.MustNewConstMetric(reasonDesc, prometheus.GaugeValue, 1, labels[:]...)
 	}
 }
 

@@ -52,6 +52,8 @@ var rights = map[string]right{
 	"GET /v1/cloud":                        {role: fsm.Viewer},
 	"GET /v1/retention":                    {role: fsm.Viewer},
 	"GET /v1/status":                       {role: fsm.Viewer},
+	"GET /v1/site":                         {role: fsm.Viewer},
+	"GET /v1/events":                       {role: fsm.Viewer},
 	"GET /v1/members":                      {role: fsm.Viewer},
 
 	"POST /v1/readings":                      {role: fsm.Operator},

@@ -13,12 +13,14 @@ import (
 // that all nodes make together.
 func (d *door) getStatus(w http.ResponseWriter, r *http.Request) error {
 	out := struct {
-		Verdict health.Verdict `json:"verdict"`
+		Verdict  health.Verdict   `json:"verdict"`
+		Gateways []health.Gateway `json:"gateways"`
 		cluster.Status
 		Cloud   any `json:"cloud,omitempty"`
 		Cameras any `json:"cameras,omitempty"`
 		Backup  any `json:"backup,omitempty"`
 	}{Verdict: d.Site.Verdict(), Status: d.Site.Status()}
+	out.Gateways = out.Verdict.Gateways
 	if d.Cameras != nil {
 		out.Cameras = d.Cameras()
 	}

@@ -23,6 +23,14 @@ func DefaultAges() Ages {
 	return Ages{Rows: 10_000, Soon: time.Minute, Latest: 15 * time.Minute}
 }
 
+// Of is the age at which so many open rows are closed.
+func (a Ages) Of(rows uint64) time.Duration {
+	if rows >= a.Rows {
+		return min(a.Soon, a.Latest)
+	}
+	return a.Latest
+}
+
 // Cutter closes open readings and frames by their age.
 type Cutter struct {
 	ages Ages
@@ -104,11 +112,7 @@ func (o *openRows) look(ctx context.Context, view View, stream fsm.Stream) {
 }
 
 func (o *openRows) due(ages Ages) bool {
-	if o.count == 0 {
-		return false
-	}
-	age := time.Since(o.since)
-	return age >= ages.Latest || o.count >= ages.Rows && age >= ages.Soon
+	return o.count > 0 && time.Since(o.since) >= ages.Of(o.count)
 }
 
 // closedEnd is the last closed seq of a stream. open is a seq that was the

@@ -55,6 +55,8 @@ type Config struct {
 
 	// Parts says how what runs beside the node does; nil for nothing.
 	Parts func() health.Parts
+	// History follows the verdicts that the node makes; nil for one of its own.
+	History *health.History
 
 	Version string
 	Logger  *slog.Logger // nil discards
@@ -163,6 +165,9 @@ func (c Config) withDefaults() (Config, error) {
 		return c, errors.New("--fetch-rate and --scrub-rate: use bytes per second, or 0 for the profile's own")
 	}
 	c.Logger = c.logger()
+	if c.History == nil {
+		c.History = &health.History{}
+	}
 	if c.Seams.Wall == nil {
 		c.Seams.Wall = time.Now
 	}

@@ -57,7 +57,10 @@ func (n *Node) judgeSite() health.Verdict {
 		site.Gateways = append(site.Gateways, health.Gateway{Name: m.Name, ID: m.ID, Address: m.Address, HTTP: m.Door(), Role: m.Role})
 	}
 	n.askHealth(site.Gateways)
-	return health.Judge(site)
+	v := health.Judge(site)
+	now, _ := n.Time()
+	n.cfg.History.Follow(&v, now)
+	return v
 }
 
 // LeaderHealth is what the leader says of itself. Errors: ErrNoLeader, those of the way to it.

@@ -25,6 +25,9 @@ func (s *Server) Diary(device string) (entry diary.Entry, ok bool) {
 // Strangers are those whom this node's doors did not let in, the latest first.
 func (s *Server) Strangers() []diary.Stranger { return s.diary.Strangers(s.siteTime()) }
 
+// Refusals are the last ones of limit devices at most, the latest first.
+func (s *Server) Refusals(limit int) []diary.Refused { return s.diary.Refusals(limit, s.siteTime()) }
+
 // siteTime returns what turns a time of this gateway's own clock into the site's.
 func (s *Server) siteTime() func(time.Time) fsm.Time {
 	now, _ := s.cfg.Now()

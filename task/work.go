@@ -84,7 +84,7 @@ func (w *work) report(err error) {
 	case errors.Is(err, errGone), errors.Is(err, context.Canceled):
 		w.log.Info("run ended")
 	case errors.Is(err, ErrSaved):
-		w.log.Error("run given up", "err", err)
+		w.log.Error("a run of a task is given up", "err", err)
 	case err != nil && !w.failed:
 		w.log.Warn("run waits", "err", err)
 	case err == nil && w.failed:

@@ -55,7 +55,7 @@ const modules = `{"imports":{"preact":"/console/preact.mjs","preact/hooks":"/con
 var templates = template.Must(template.New("").Funcs(template.FuncMap{
 	"modules": func() template.HTML { return `<script type="importmap">` + modules + `</script>` },
 	"scripts": scripts,
-	"age":     func(now, then time.Time) string { return health.Age(max(0, now.Sub(then).Seconds())) + " ago" },
+	"age":     func(now, then time.Time) string { return health.Age(max(0, now.Sub(then).Seconds())).String() + " ago" },
 	"unit":    func(unit string) string { return strings.NewReplacer("Cel", "°C", "%RH", "%").Replace(unit) },
 	"gb":      func(bytes int64) int64 { return bytes / 1e9 },
 }).ParseFS(files, "*.html"))

@@ -1,9 +1,11 @@
 package health
 
 import (
-	"fmt"
+	"math"
 	"slices"
 	"strings"
+
+	"skerry/cluster/health/language"
 )
 
 const (
@@ -16,22 +18,30 @@ const (
 	namesScarce = 0.8
 )
 
-// add notes a trouble, and in a word or two what is wrong with each gateway that has it.
-// What has the site down comes first.
-func (j *judge) add(state State, t Trouble, word string, at ...*Gateway) {
-	place := len(j.verdict.Troubles)
-	if state == Down {
+// add notes a reason. What has the site down comes first.
+func (j *judge) add(level Level, r Reason) {
+	place := len(j.verdict.Reasons)
+	if level == Down {
 		place = j.down
 		j.down++
 	}
-	if state == Down || j.verdict.State == Healthy {
-		j.verdict.State = state
+	if level == Down || j.verdict.Level == Healthy {
+		j.verdict.Level = level
 	}
-	j.verdict.Troubles = slices.Insert(j.verdict.Troubles, place, t)
-	for _, g := range at {
-		if g.Health == "" {
-			g.Health = word
-		}
+	j.verdict.Reasons = slices.Insert(j.verdict.Reasons, place, r)
+}
+
+// addAt notes a reason that lies with one gateway, and marks that.
+func (j *judge) addAt(g *Gateway, word language.Phrase, r Reason) {
+	r.Node = g.Name
+	j.add(Harmed, r)
+	g.mark(word)
+}
+
+// mark says in a word or two what is wrong with a gateway, unless something worse is.
+func (g *Gateway) mark(word language.Phrase) {
+	if g.Health == "" {
+		g.Health = word.String()
 	}
 }
 
@@ -45,7 +55,9 @@ func (j *judge) those(is func(*Report) bool) (list []*Gateway) {
 	return list
 }
 
-func names(list []*Gateway) string {
+func always(*Report) bool { return true }
+
+func names(list []*Gateway) language.Phrase {
 	all := make([]string, len(list))
 	for i, g := range list {
 		all[i] = g.Name
@@ -58,64 +70,58 @@ func (j *judge) outside() {
 	if j.members > 0 {
 		return
 	}
-	t := Trouble{Text: j.Asked + " is in no site yet"}
-	var waiting []*Gateway
+	r := Reason{Code: "no-site", Node: j.Asked, Text: say("{0} is in no site yet", j.Asked)}
 	for i := range j.Gateways {
 		g := &j.Gateways[i]
 		if g.Name == j.Asked {
-			t.Do = waits(g)
+			r.Do = waits(g)
 			if g.Report != nil && g.Report.State == "removed" {
-				t.Text = j.Asked + " was removed from " + j.Name
+				r.Text = say("{0} was removed from {1}", j.Asked, j.Name)
 			}
 		}
-		waiting = append(waiting, g)
+		g.mark(say("waits"))
 	}
-	j.add(Down, t, "waits", waiting...)
+	j.add(Down, r)
 }
 
 // waits is what somebody can do about a gateway that is in no site yet: it says so itself.
-func waits(g *Gateway) string {
+func waits(g *Gateway) language.Phrase {
 	if g.Report == nil || g.Report.Unready == "" {
-		return "Wait some seconds. If this lasts, look into its log."
+		return say("Wait some seconds. If this lasts, look into its log.")
 	}
 	return says(g, strings.TrimPrefix(g.Report.Unready, "it is in no site yet: "))
 }
 
 // silent: gateways do not answer.
 func (j *judge) silent() {
+	r := Reason{
+		Code: "gateway-down", Detail: say("Nothing is lost. The site goes on without it."),
+		Do: say("Start it, or check its power and network. If it is broken for good, put a new gateway of the same name in its place, or take it out: skerry members remove."),
+	}
+	switch {
+	case j.voting < j.majority():
+		r.Detail, r.Do = language.Phrase{}, say("Start it, or check its power and network.")
+	case j.voting == j.majority():
+		r.Detail = say("Nothing is lost. Bring it back soon: another loss stops new readings.")
+	}
 	var silent []*Gateway
 	for i := range j.Gateways {
 		if g := &j.Gateways[i]; g.Role != "joining" && g.Report == nil {
+			r.Text = say("{0} does not answer", g.Name)
+			j.addAt(g, say("no answer"), r)
 			silent = append(silent, g)
 		}
 	}
-	n := len(silent)
-	if n == 0 {
+	if len(silent) == 0 || j.voting >= j.majority() {
 		return
 	}
-	them, their := form(n, "it", "them"), form(n, "its", "their")
-	if j.voting < j.majority() {
-		j.add(Down, Trouble{
-			Text: fmt.Sprintf("only %d of %s %s", j.voting, some(j.voters, "gateway"), form(j.voting, "answers", "answer")),
-			Detail: fmt.Sprintf("%s %s not answer, and %d must agree before a reading is stored. What was stored before is kept.",
-				names(silent), form(n, "does", "do"), j.majority()),
-			Do: fmt.Sprintf("Start %s, or look after %s power and network. Where %s alone is cut off the others go on: ask one of them. "+
-				"Where they are lost for good: skerry recover --help.", them, their, j.Asked),
-		}, "no answer", silent...)
-		return
-	}
-	detail := "The site goes on without " + them + "."
-	switch {
-	case j.leader == nil:
-		detail = ""
-	case j.voting-1 < j.majority():
-		detail = fmt.Sprintf("The site goes on without %s, but stops when one more is lost.", them)
-	}
-	j.add(Harmed, Trouble{
-		Text:   fmt.Sprintf("%s %s not answer", names(silent), form(n, "does", "do")),
-		Detail: detail,
-		Do:     fmt.Sprintf("Start %s, or look after %s power and network. Where a machine is broken for good, put a new gateway of the same name in its place, or take it out: skerry members remove.", them, their),
-	}, "no answer", silent...)
+	j.add(Down, Reason{
+		Code:   "no-majority",
+		Text:   form(j.voting, say("only 1 of {0} gateways answers", j.voters), say("only {0} of {1} gateways answer", j.voting, j.voters)),
+		Detail: say("What was stored before is kept. {0} gateways must agree before a new reading is stored.", j.majority()),
+		Do: say("Bring {0} back. If {1} alone is cut off the others go on: ask one of them. If they are lost for good: skerry recover --help.",
+			names(silent), j.Asked),
+	})
 }
 
 // leaderless: enough gateways answer, and none leads.
@@ -123,10 +129,10 @@ func (j *judge) leaderless() {
 	if j.leader != nil || j.members == 0 || j.voting < j.majority() {
 		return
 	}
-	j.add(Down, Trouble{
-		Text: "no gateway leads at the moment",
-		Do:   "Wait some seconds: the gateways elect one by themselves. If this lasts, look into their logs.",
-	}, "")
+	j.add(Down, Reason{
+		Code: "no-leader", Text: say("no gateway leads at the moment"),
+		Do: say("Wait some seconds: the gateways elect one by themselves. If this lasts, look into their logs."),
+	})
 }
 
 // refusing: no majority has room.
@@ -138,11 +144,14 @@ func (j *judge) refusing() {
 	if len(at) == 0 {
 		at = append(at, j.leader) // there is room again, and the leader has not seen it yet
 	}
-	j.add(Down, Trouble{
-		Text:   fmt.Sprintf("%s of %s %s full", form(len(at), "the disk", "the disks"), names(at), form(len(at), "is", "are")),
-		Detail: "Readings are refused, and what was stored before is kept.",
-		Do:     "Free some room, use larger disks, or keep less: skerry retention set --help. Readings are taken again by themselves when there is room.",
-	}, "disk full", at...)
+	for _, g := range at {
+		g.mark(say("disk full"))
+	}
+	j.add(Down, Reason{
+		Code: "no-room", Text: form(len(at), say("the disk of {0} is full", names(at)), say("the disks of {0} are full", names(at))),
+		Detail: say("Readings are refused, and what was stored before is kept."),
+		Do:     say("Free some room, use larger disks, or keep less: skerry retention set --help. Readings are taken again by themselves when there is room."),
+	})
 }
 
 // diverged: the gateways' states differ, and nobody knows whose is right.
@@ -151,31 +160,33 @@ func (j *judge) diverged() {
 	if len(at) == 0 {
 		return
 	}
-	j.add(Harmed, Trouble{
-		Text:   "the gateways do not agree on what is stored",
-		Detail: "No majority has the same state, so nothing is shipped to the bucket.",
-		Do:     "Keep all data directories, compare digest in skerry status -o json of each gateway, and restore the site from its bucket or a snapshot.",
-	}, "state differs", at...)
+	for _, g := range at {
+		g.mark(say("state differs"))
+	}
+	j.add(Harmed, Reason{
+		Code: "diverged", Text: say("the gateways do not agree on what is stored"),
+		Detail: say("No majority has the same state, so nothing is shipped to the bucket."),
+		Do:     say("Keep all data directories, compare digest in skerry status -o json of each gateway, and restore the site from its bucket or a snapshot."),
+	})
 }
 
 // histories: two sites have the name of this one.
 func (j *judge) histories() {
 	var others []string
-	at := j.those(func(r *Report) bool { return len(r.OtherHistory) > 0 })
-	for _, g := range at {
+	for _, g := range j.those(always) {
 		others = append(others, g.Report.OtherHistory...)
 	}
-	if len(at) == 0 {
+	if len(others) == 0 {
 		return
 	}
 	slices.Sort(others)
 	others = slices.Compact(others)
-	j.add(Harmed, Trouble{
-		Text:   fmt.Sprintf("%s %s another history of it", and(others), form(len(others), "has", "have")),
-		Detail: "One of the two was recovered or restored while the other was not lost. Each goes on by itself, and no gateway joins either while both lead.",
-		Do: "Decide which is to stay: skerry status and skerry get show what each has. Save what the other one has with skerry export, " +
-			"stop its gateways, and start them with empty folders.",
-	}, "")
+	j.add(Harmed, Reason{
+		Code:   "other-history",
+		Text:   form(len(others), say("{0} has another history of it", and(others)), say("{0} have another history of it", and(others))),
+		Detail: say("One of the two was recovered or restored while the other was not lost. Each goes on by itself, and no gateway joins either while both lead."),
+		Do:     say("Decide which is to stay: skerry status and skerry get show what each has. Save what the other one has with skerry export, stop its gateways, and start them with empty folders."),
+	})
 }
 
 // diskFull: a gateway takes nothing, though the site does.
@@ -184,11 +195,11 @@ func (j *judge) diskFull() {
 		if g.Health == "disk full" {
 			continue // refusing told it
 		}
-		j.add(Harmed, Trouble{
-			Text:   "the disk of " + g.Name + " is full",
-			Detail: "It takes nothing until there is room, as if it were down.",
-			Do:     "Free some room, use a larger disk, or keep less: skerry retention set --help. Then it goes on by itself.",
-		}, "disk full", g)
+		j.addAt(g, say("disk full"), Reason{
+			Code: "disk-full", Text: say("the disk of {0} is full", g.Name),
+			Detail: say("It takes nothing until there is room, as if it were down."),
+			Do:     say("Free some room, use a larger disk, or keep less: skerry retention set --help. Then it goes on by itself."),
+		})
 	}
 }
 
@@ -197,27 +208,25 @@ func (j *judge) bucket() {
 	if j.leader == nil {
 		return
 	}
-	b := j.leader.Report.Parts.Bucket
+	b, leader := j.leader.Report.Parts.Bucket, j.leader.Name
 	switch have := j.those(func(r *Report) bool { return r.Parts.Bucket != nil }); {
 	case b == nil && len(have) > 0:
-		j.add(Harmed, Trouble{
-			Text:   "nothing is shipped to the bucket",
-			Detail: fmt.Sprintf("%s leads and knows of no bucket, while %s %s.", j.leader.Name, names(have), form(len(have), "does", "do")),
-			Do:     "Start " + j.leader.Name + " with the same --cloud as the others.",
-		}, "no bucket", j.leader)
+		j.addAt(j.leader, say("no bucket"), Reason{
+			Code: "no-bucket", Text: say("nothing is shipped to the bucket"),
+			Detail: say("{0} leads and knows of no bucket, unlike {1}.", leader, names(have)),
+			Do:     say("Start {0} with the same --cloud as the others.", leader),
+		})
 	case b == nil || b.Failure == "":
 	case b.Stopped:
-		j.add(Harmed, Trouble{
-			Text:   "shipping to the bucket has stopped",
-			Detail: says(j.leader, b.Failure),
-			Do:     "Mend that; shipping goes on by itself some minutes later, or at once with skerry cloud sync. After a change of --cloud start the gateways again. Readings wait on the gateways' disks.",
-		}, "")
+		j.add(Harmed, Reason{
+			Code: "shipping-stopped", Text: say("shipping to the bucket has stopped"), Detail: says(j.leader, b.Failure),
+			Do: say("Mend that; shipping goes on by itself some minutes later, or at once with skerry cloud sync. After a change of --cloud start the gateways again. Readings wait on the gateways' disks."),
+		})
 	default:
-		j.add(Harmed, Trouble{
-			Text:   "nothing reaches the bucket",
-			Detail: says(j.leader, b.Failure),
-			Do:     "Look after the network and the bucket. It is tried again all the time; readings wait on the gateways' disks.",
-		}, "")
+		j.add(Harmed, Reason{
+			Code: "bucket-unreachable", Text: say("nothing reaches the bucket"), Detail: says(j.leader, b.Failure),
+			Do: say("Look after the network and the bucket. It is tried again all the time; readings wait on the gateways' disks."),
+		})
 	}
 }
 
@@ -227,57 +236,49 @@ func (j *judge) recovering() {
 		if g.Health != "" {
 			continue // a full disk keeps it from that
 		}
-		j.add(Harmed, Trouble{
-			Text:   g.Name + " does not vote yet",
-			Detail: "It may have lost some of what it had acknowledged, and gets it from the others.",
-			Do:     "Nothing is to be done: it votes again by itself. If this lasts, start the gateways that do not answer: it may need one of them.",
-		}, "recovers", g)
+		j.addAt(g, say("recovers"), Reason{
+			Code: "recovering", Text: say("{0} does not vote yet", g.Name),
+			Detail: say("It may have lost some of what it had acknowledged, and gets it from the others."),
+			Do:     say("Nothing is to be done: it votes again by itself. If this lasts, start the gateways that do not answer: it may need one of them."),
+		})
 	}
 }
 
 // behind: a gateway lacks what the others have.
 func (j *judge) behind() {
-	late := map[string]bool{}
-	for _, g := range j.those(func(r *Report) bool { return r.Missing > 0 || r.Unready != "" }) {
-		late[g.ID] = true
-	}
-	for i := range j.Gateways {
-		g := &j.Gateways[i]
-		if g.Health != "" || g.Role == "joining" || !late[g.ID] && g.Behind < muchBehind || j.leader == nil {
+	for _, g := range j.those(always) {
+		r := Reason{Code: "behind", Text: say("{0} catches up", g.Name), Do: say("Nothing is to be done. If this lasts, look after its disk and its network.")}
+		switch missing := int(g.Report.Missing); {
+		case g.Health != "" || j.leader == nil:
+			continue
+		case g.Report.Unready != "":
+			r.Text, r.Detail = say("{0} is not ready yet", g.Name), says(g, g.Report.Unready)
+		case missing > 0:
+			r.Detail = form(missing, say("It fetches 1 file of history from the others."), say("It fetches {0} files of history from the others.", missing))
+		case g.Behind >= muchBehind:
+			r.Detail = say("It has {0} entries of the log still to apply.", thousands(int(g.Behind)))
+		default:
 			continue
 		}
-		text, detail := " catches up", ""
-		switch {
-		case g.Report.Unready != "":
-			text, detail = " is not ready yet", says(g, g.Report.Unready)
-		case g.Report.Missing > 0:
-			detail = fmt.Sprintf("It fetches %s of history from the others.", some(int(g.Report.Missing), "file"))
-		default:
-			detail = fmt.Sprintf("It has %s entries of the log still to apply.", thousands(int(g.Behind)))
-		}
-		j.add(Harmed, Trouble{
-			Text: g.Name + text, Detail: detail,
-			Do: "Nothing is to be done. If this lasts, look after its disk and its network.",
-		}, "catches up", g)
+		j.addAt(g, say("catches up"), r)
 	}
 }
 
 // clocks: a gateway has the wrong time, or none.
 func (j *judge) clocks() {
 	for _, g := range j.those(func(r *Report) bool { return strings.HasPrefix(r.Clock, "off") }) {
-		j.add(Harmed, Trouble{
-			Text:   "the clock of " + g.Name + " is wrong",
-			Detail: fmt.Sprintf("It is %s. Readings keep their order all the same.", g.Report.Clock),
-			Do:     "Set it, and let a time server (NTP) keep it right.",
-		}, "clock wrong", g)
+		j.addAt(g, say("clock wrong"), Reason{
+			Code: "clock-wrong", Text: say("the clock of {0} is wrong", g.Name),
+			Detail: say("It is off by {0}. Readings keep their order all the same.", strings.TrimPrefix(g.Report.Clock, "off by ")),
+			Do:     say("Set it, and let a time server (NTP) keep it right."),
+		})
 	}
-	at := j.those(func(r *Report) bool { return r.Clock == "unknown" })
-	if n := len(at); n > 0 {
-		j.add(Harmed, Trouble{
-			Text:   fmt.Sprintf("%s %s not know the time", names(at), form(n, "does", "do")),
-			Detail: form(n, "Its clock was", "Their clocks were") + " never set. Readings are stored all the same.",
-			Do:     fmt.Sprintf("Let %s reach a time server (NTP).", form(n, "it", "them")),
-		}, "no time", at...)
+	for _, g := range j.those(func(r *Report) bool { return r.Clock == "unknown" }) {
+		j.addAt(g, say("no time"), Reason{
+			Code: "clock-unset", Text: say("{0} does not know the time", g.Name),
+			Detail: say("Its clock was never set. Readings are stored all the same."),
+			Do:     say("Let it reach a time server (NTP)."),
+		})
 	}
 }
 
@@ -285,123 +286,121 @@ func (j *judge) clocks() {
 func (j *judge) diskShort() {
 	for _, g := range j.those(func(r *Report) bool { return r.Disk.State != "full" }) {
 		d := g.Report.Disk
-		text, word := "the disk of "+g.Name+" is almost full", "disk short"
+		text, word := say("the disk of {0} is almost full", g.Name), say("disk short")
 		if d.State == "ok" {
 			if d.DaysUntilFull == nil || *d.DaysUntilFull >= soonFull {
 				continue
 			}
-			text, word = fmt.Sprintf("the disk of %s will be full in %s", g.Name, Age(*d.DaysUntilFull*86400)), "disk fills"
+			text, word = say("the disk of {0} will be full in {1}", g.Name, Age(*d.DaysUntilFull*86400)), say("disk fills")
 		}
 		if g.Health == "disk full" {
 			continue // refusing told it
 		}
-		j.add(Harmed, Trouble{
-			Text: text, Detail: "When a majority of the disks is full readings are refused.",
-			Do: "Free some room, use a larger disk, or keep less: skerry retention set --help.",
-		}, word, g)
+		j.addAt(g, word, Reason{
+			Code: "disk-short", Text: text, Detail: say("When a majority of the disks is full readings are refused."),
+			Do: say("Free some room, use a larger disk, or keep less: skerry retention set --help."),
+		})
 	}
 }
 
 // names: the room for names of series is nearly taken.
 func (j *judge) names() {
 	full := 0.0
-	for _, g := range j.those(func(*Report) bool { return true }) {
+	for _, g := range j.those(always) {
 		full = max(full, g.Report.NamesFull)
 	}
 	if full < namesScarce {
 		return
 	}
-	j.add(Harmed, Trouble{
-		Text:   "the room for names is almost full",
-		Detail: fmt.Sprintf("%.0f %% of the room for names of series and units is taken; then new sensors are refused.", 100*full),
-		Do:     "Look for a sensor whose name changes (skerry device ls), and erase what is not needed: skerry device erase 'NAME*'.",
-	}, "")
+	j.add(Harmed, Reason{
+		Code: "names-short", Text: say("the room for names is almost full"),
+		Detail: say("{0} % of the room for names of series and units is taken; then new sensors are refused.", math.Round(100*full)),
+		Do:     say("Look for a sensor whose name changes (skerry device ls), and erase what is not needed: skerry device erase 'NAME*'."),
+	})
 }
 
 // exposed: devices whose keys a thief may know.
 func (j *judge) exposed() {
 	devices := 0
-	for _, g := range j.those(func(*Report) bool { return true }) {
+	for _, g := range j.those(always) {
 		devices = max(devices, g.Report.Exposed)
 	}
 	if devices == 0 {
 		return
 	}
-	j.add(Harmed, Trouble{
-		Text:   "a stolen gateway knows keys of devices",
-		Detail: fmt.Sprintf("%d devices have keys that were on its disk, and are taken until you replace them.", devices),
-		Do:     "Give each a new one with skerry device key; skerry device show says which keys are exposed.",
-	}, "")
+	j.add(Harmed, Reason{
+		Code: "keys-exposed", Text: say("a stolen gateway knows keys of devices"),
+		Detail: say("{0} devices have keys that were on its disk, and are taken until you replace them.", devices),
+		Do:     say("Give each a new one with skerry device key; skerry device show says which keys are exposed."),
+	})
 }
 
-// parts: what other parts of the gateways say.
+// parts: a camera or the backup of a gateway fails.
 func (j *judge) parts() {
-	for _, g := range j.those(func(r *Report) bool { return len(r.Parts.Troubles) > 0 }) {
-		for _, t := range g.Report.Parts.Troubles {
-			j.add(Harmed, t, "")
+	for _, g := range j.those(always) {
+		for _, c := range g.Report.Parts.Cameras {
+			j.add(Harmed, Reason{
+				Code: "camera-down", Node: g.Name, Device: c.Device, Text: say("camera {0} of {1} gives no pictures", c.Device, g.Name),
+				Detail: says(g, c.Failure),
+				Do:     say("Look after its power, its network and its password. It is asked again by itself."),
+			})
+		}
+		if b := g.Report.Parts.Backup; b != nil {
+			j.add(Harmed, Reason{
+				Code: "no-backup", Node: g.Name, Text: say("the site is not backed up by {0}", g.Name), Detail: says(g, b.Failure),
+				Do: say("Look after the folder {0} and its disk. It is tried again every few minutes.", b.Dir),
+			})
 		}
 	}
 }
 
 // joining: gateways that are not in the site yet.
 func (j *judge) joining() {
-	if j.members == 0 {
-		return
-	}
 	for i := range j.Gateways {
-		g := &j.Gateways[i]
-		if g.Role != "joining" {
-			continue
+		if g := &j.Gateways[i]; g.Role == "joining" && j.members > 0 {
+			j.addAt(g, say("waits"), Reason{Code: "joining", Text: say("{0} waits to join", g.Name), Do: waits(g)})
 		}
-		j.add(Harmed, Trouble{Text: g.Name + " waits to join", Do: waits(g)}, "waits", g)
 	}
 }
 
 // few: the site has too few gateways with a vote to do without one.
 func (j *judge) few() {
-	do := "Nothing is to be done: the others get a vote when they have all that is stored."
-	switch j.members {
-	case 1:
-		do = "Let two more gateways join."
-	case 2:
-		do = "Let a third gateway join."
-	}
-	if j.Secured && j.members < 3 {
-		do = strings.TrimSuffix(do, ".") + ": skerry token create --role gateway prints the command."
+	more := form(j.members, say("Let two more gateways join"), say("Let a third gateway join"))
+	do := say("{0}.", more)
+	switch {
+	case j.members >= 3:
+		do = say("Nothing is to be done: the others get a vote when they have all that is stored.")
+	case j.Secured:
+		do = say("{0}: skerry token create --role gateway prints the command.", more)
 	}
 	switch j.voters {
 	case 1:
-		detail := "They count as stored when they are on one disk alone."
+		detail := say("They count as stored when they are on one disk alone.")
 		if j.leader != nil && j.leader.Report.Parts.Bucket != nil {
-			detail = "Until the bucket has them, they may be on one disk alone."
+			detail = say("Until the bucket has them, they may be on one disk alone.")
 		}
-		j.add(Harmed, Trouble{Text: "nothing protects its readings yet", Detail: detail, Do: do}, "")
+		j.add(Harmed, Reason{Code: "one-voter", Text: say("nothing protects its readings yet"), Detail: detail, Do: do})
 	case 2:
-		j.add(Harmed, Trouble{
-			Text: "the loss of one gateway stops it", Detail: "Two have a vote, and both must agree before a reading is stored.", Do: do,
-		}, "")
+		j.add(Harmed, Reason{
+			Code: "two-voters", Text: say("the loss of one gateway stops it"),
+			Detail: say("Two have a vote, and both must agree before a reading is stored."), Do: do,
+		})
 	}
 }
 
 // versions: a gateway does not know what the others do.
 func (j *judge) versions() {
 	newest := uint32(0)
-	for _, g := range j.those(func(*Report) bool { return true }) {
+	for _, g := range j.those(always) {
 		newest = max(newest, g.Report.Level)
 	}
-	if old := j.those(func(r *Report) bool { return r.Level < newest }); len(old) > 0 {
-		j.add(Harmed, Trouble{
-			Text:   fmt.Sprintf("%s %s an older version", names(old), form(len(old), "runs", "run")),
-			Detail: "The site uses what is new when all gateways know it.",
-			Do:     "Upgrade " + names(old) + ".",
-		}, "old version", old...)
+	for _, g := range j.those(func(r *Report) bool { return r.Level < newest }) {
+		j.addAt(g, say("old version"), Reason{
+			Code: "old-version", Text: say("{0} runs an older version", g.Name),
+			Detail: say("The site uses what is new when all gateways know it."), Do: say("Upgrade {0}.", g.Name),
+		})
 	}
 }
 
 // says quotes a gateway.
-func says(g *Gateway, text string) string {
-	if text == "" {
-		return ""
-	}
-	return g.Name + " says: " + text + "."
-}
+func says(g *Gateway, text string) language.Phrase { return say("{0} says: {1}.", g.Name, text) }

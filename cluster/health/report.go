@@ -40,14 +40,36 @@ type Disk struct {
 
 // Parts is what the parts of a gateway say that package cluster does not know.
 type Parts struct {
-	Bucket *Bucket `json:"bucket,omitempty"` // nil without one
-	// Troubles are those of this gateway alone.
-	Troubles []Trouble `json:"troubles,omitempty"`
+	Bucket  *Bucket        `json:"bucket,omitempty"`  // nil without one
+	Webhook *Webhook       `json:"webhook,omitempty"` // nil without one
+	Cameras []FailedCamera `json:"failed_cameras,omitempty"`
+	Backup  *FailedBackup  `json:"failed_backup,omitempty"`
+}
+
+// FailedCamera is a camera that gives no pictures.
+type FailedCamera struct {
+	Device  string `json:"device"`
+	Failure string `json:"failure"`
+}
+
+// FailedBackup is a nightly snapshot file that was not written.
+type FailedBackup struct {
+	Dir     string `json:"dir"`
+	Failure string `json:"failure"`
+}
+
+// Webhook is what a gateway knows of the verdicts that went to the webhook.
+type Webhook struct {
+	Sent     uint64 `json:"sent"`     // how many, from all gateways
+	Digest   string `json:"digest"`   // of the last one
+	Failures uint64 `json:"failures"` // this gateway's tries since
 }
 
 // Bucket is how the site stands with its bucket, as one gateway sees it.
 type Bucket struct {
 	Behind  float64 `json:"behind_seconds"`    // the age of the oldest row that the bucket lacks, 0 for none
+	Backlog uint64  `json:"backlog_readings"`  // that it lacks
+	Due     float64 `json:"due_seconds"`       // until they are shipped; 0 for now, or for none
 	Failure string  `json:"failure,omitempty"` // why nothing is shipped; only the leader knows
 	Stopped bool    `json:"stopped,omitempty"` // until somebody mends that
 }

@@ -1,38 +1,75 @@
 package health
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"fmt"
+	"slices"
 	"strings"
+	"time"
+
+	"skerry/cluster/health/language"
 )
 
-// State is how a site does.
-type State string
+// Level is how a site does.
+type Level string
 
 const (
-	Healthy State = "healthy" // nothing is to be done
-	Harmed  State = "harmed"  // it takes readings, and something is wrong
-	Down    State = "down"    // it takes none
+	Healthy Level = "healthy" // nothing is to be done
+	Harmed  Level = "harmed"  // it takes readings, and something is wrong
+	Down    Level = "down"    // it takes none
 )
 
 // Verdict is what people are told of a site.
 type Verdict struct {
-	State    State  `json:"state"`
-	Sentence string `json:"sentence"` // all in one line
-	// Headline is how the site does and the worst of its troubles; Detail is what follows from it,
+	Level    Level  `json:"level"`
+	Sentence string `json:"sentence"` // all in one line for a terminal, always in English
+	// Headline is how the site does and the worst of the reasons; Detail is what follows from it,
 	// and Do what to do, "" for nothing.
-	Headline string    `json:"headline"`
-	Detail   string    `json:"detail"`
-	Do       string    `json:"do"`
-	Troubles []Trouble `json:"troubles"` // the most important first
-	Gateways []Gateway `json:"gateways"`
+	Headline language.Phrase `json:"headline"`
+	Detail   language.Phrase `json:"detail"`
+	Do       language.Phrase `json:"do"`
+	Reasons  []Reason        `json:"reasons"` // the most important first
+	Gateways []Gateway       `json:"-"`       // what it was made of
 }
 
-// Trouble is one thing that is wrong. Text goes on after "but", in lower case and without a
-// full stop; Detail and Do are whole sentences.
-type Trouble struct {
-	Text   string `json:"text"`
-	Detail string `json:"detail,omitempty"` // what follows from it, or its cause
-	Do     string `json:"do"`
+// Reason is one thing that is wrong. Code, Node and Device say which, and stay as they are while it
+// lasts. Text goes on after "but", in lower case and without a full stop; Detail and Do are whole
+// sentences.
+type Reason struct {
+	Code   string          `json:"code"`
+	Node   string          `json:"node"` // "" where it is the whole site's
+	Device string          `json:"device,omitempty"`
+	Since  time.Time       `json:"since,omitzero"` // when the asked gateway saw it first; see History
+	Text   language.Phrase `json:"text"`
+	Detail language.Phrase `json:"detail"` // what follows from it, or its cause
+	Do     language.Phrase `json:"do"`
+}
+
+func (r *Reason) same(as Reason) bool {
+	return r.Code == as.Code && r.Node == as.Node && r.Device == as.Device
+}
+
+// In is the verdict translated.
+func (v Verdict) In(l language.Language) Verdict {
+	v.Headline, v.Detail, v.Do, v.Reasons = v.Headline.In(l), v.Detail.In(l), v.Do.In(l), slices.Clone(v.Reasons)
+	for i := range v.Reasons {
+		r := &v.Reasons[i]
+		r.Text, r.Detail, r.Do = r.Text.In(l), r.Detail.In(l), r.Do.In(l)
+	}
+	return v
+}
+
+// Digest is equal for verdicts that have the same reasons, whichever gateway made them and
+// whatever figures their texts have.
+func (v *Verdict) Digest() string {
+	var reasons []string
+	for _, r := range v.Reasons {
+		reasons = append(reasons, r.Code+" "+r.Node+" "+r.Device)
+	}
+	slices.Sort(reasons)
+	sum := sha256.Sum256([]byte(strings.Join(reasons, "\n")))
+	return hex.EncodeToString(sum[:8])
 }
 
 // Gateway is one gateway of the site, or one that waits to join.
@@ -63,7 +100,7 @@ type Site struct {
 
 // Judge makes the verdict.
 func Judge(site Site) Verdict {
-	j := &judge{Site: site, verdict: Verdict{State: Healthy, Troubles: []Trouble{}, Gateways: site.Gateways}}
+	j := &judge{Site: site, verdict: Verdict{Level: Healthy, Reasons: []Reason{}, Gateways: site.Gateways}}
 	j.count()
 	for _, check := range []func(){
 		j.outside, j.silent, j.leaderless, j.refusing, j.diverged, j.histories, j.diskFull, j.bucket, j.recovering, j.behind,
@@ -91,7 +128,7 @@ type judge struct {
 	answered int      // of them
 	voters   int
 	voting   int // voters that answered
-	down     int // troubles for which the site takes nothing
+	down     int // reasons for which the site takes nothing
 }
 
 func (j *judge) count() {
@@ -136,38 +173,40 @@ func (j *judge) count() {
 func (j *judge) majority() int { return j.voters/2 + 1 }
 
 // headline says how the site does and what the worst is.
-func (j *judge) headline() string {
+func (j *judge) headline() language.Phrase {
 	v := &j.verdict
 	switch {
 	case j.members == 0:
-		return v.Troubles[0].Text
-	case v.State == Healthy:
-		return j.Name + " is healthy"
-	case v.State == Harmed:
-		return fmt.Sprintf("%s works, but %s", j.Name, v.Troubles[0].Text)
+		return v.Reasons[0].Text
+	case v.Level == Healthy:
+		return say("{0} is healthy", j.Name)
+	case v.Level == Harmed:
+		return say("{0} works, but {1}", j.Name, v.Reasons[0].Text)
 	case j.voting < j.majority():
-		return fmt.Sprintf("%s takes no readings, as %s sees it: %s", j.Name, j.Asked, v.Troubles[0].Text)
+		return say("{0} takes no readings, as {1} sees it: {2}", j.Name, j.Asked, v.Reasons[0].Text)
 	}
-	return fmt.Sprintf("%s takes no readings: %s", j.Name, v.Troubles[0].Text)
+	return say("{0} takes no readings: {1}", j.Name, v.Reasons[0].Text)
 }
 
 // advice is what follows from the headline, and what to do.
-func (j *judge) advice() (detail, do string) {
-	if j.verdict.State == Healthy {
+func (j *judge) advice() (detail, do language.Phrase) {
+	if j.verdict.Level == Healthy {
 		spare := j.voters - j.majority()
-		return fmt.Sprintf("Nothing is to be done. Any %s may fail, and nothing is lost.", form(spare, "one gateway", some(spare, "gateway"))), ""
+		return form(spare,
+			say("Readings are kept on {0} gateways: any one may fail, and nothing is lost.", j.members),
+			say("Readings are kept on {0} gateways: any {1} may fail, and nothing is lost.", j.members, spare)), do
 	}
-	worst := j.verdict.Troubles[0]
+	worst := j.verdict.Reasons[0]
 	return worst.Detail, worst.Do
 }
 
 // sentence says all in one line: the headline and some facts.
 func (j *judge) sentence() string {
-	headline := j.verdict.Headline
+	headline := j.verdict.Headline.String()
 	switch {
 	case j.members == 0:
 		return headline
-	case j.verdict.State == Down:
+	case j.verdict.Level == Down:
 		return strings.Join(append([]string{headline}, j.bucketFact()...), ", ")
 	}
 	return headline + ": " + strings.Join(j.facts(), ", ")
@@ -175,7 +214,7 @@ func (j *judge) sentence() string {
 
 // facts are who is there, what comes in and what has gone on to the bucket.
 func (j *judge) facts() []string {
-	list := []string{fmt.Sprintf("%d of %s", j.answered, some(j.members, "gateway"))}
+	list := []string{fmt.Sprintf("%d of %d gateways", j.answered, j.members)}
 	if j.members == 1 {
 		list[0] = "1 gateway"
 	}
@@ -200,7 +239,7 @@ func (j *judge) bucketFact() []string {
 	case b == nil:
 		return []string{"no bucket"}
 	case b.Behind >= 1:
-		return []string{"bucket " + Age(b.Behind) + " behind"}
+		return []string{"bucket " + Age(b.Behind).String() + " behind"}
 	case b.Failure != "":
 		return nil // nothing waits, and nothing could go
 	}

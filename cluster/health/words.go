@@ -2,22 +2,27 @@ package health
 
 import (
 	"fmt"
+	"math"
 	"strconv"
 	"strings"
+
+	"skerry/cluster/health/language"
 )
 
+func say(text string, args ...any) language.Phrase { return language.Say(text, args...) }
+
 // Age is a time in seconds as people say it.
-func Age(seconds float64) string {
+func Age(seconds float64) language.Phrase {
 	const minute, hour, day = 60, 3600, 86400
 	switch {
 	case seconds < 2*minute:
-		return fmt.Sprintf("%.0f s", seconds)
+		return say("{0} s", math.Round(seconds))
 	case seconds < 2*hour:
-		return fmt.Sprintf("%.0f min", seconds/minute)
+		return say("{0} min", math.Round(seconds/minute))
 	case seconds < 2*day:
-		return fmt.Sprintf("%.0f h", seconds/hour)
+		return say("{0} h", math.Round(seconds/hour))
 	}
-	return fmt.Sprintf("%.0f days", seconds/day)
+	return say("{0} days", math.Round(seconds/day))
 }
 
 // rate is readings per second: with a fraction where they are few.
@@ -37,25 +42,17 @@ func thousands(n int) string {
 	return s
 }
 
-// some is a number of things.
-func some(n int, thing string) string {
-	if n == 1 {
-		return "1 " + thing
-	}
-	return fmt.Sprintf("%d %ss", n, thing)
-}
-
 // and joins names.
-func and(names []string) string {
+func and(names []string) language.Phrase {
 	if len(names) < 2 {
-		return strings.Join(names, "")
+		return language.Verbatim(strings.Join(names, ""))
 	}
 	last := len(names) - 1
-	return strings.Join(names[:last], ", ") + " and " + names[last]
+	return say("{0} and {1}", strings.Join(names[:last], ", "), names[last])
 }
 
-// do is a verb's form for a number of things: "does" for one, "do" for more.
-func form(n int, one, more string) string {
+// form is what is said of a number of things.
+func form(n int, one, more language.Phrase) language.Phrase {
 	if n == 1 {
 		return one
 	}

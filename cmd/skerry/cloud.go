@@ -137,7 +137,7 @@ func cloudFleet(c *cli.Context) error {
 		for _, s := range sites {
 			behind := "-"
 			if s.LastCommit != nil {
-				behind = health.Age(s.Behind)
+				behind = health.Age(s.Behind).String()
 			}
 			t.row(s.Site, behind, s.Readings, s.Pending, s.Frames, s.Gaps, s.Node, s.Version)
 		}

@@ -65,6 +65,7 @@ func listenHTTP(s settings, p *parts) (err error) {
 		Progress:  func(t *fsm.Task) (any, error) { return task.ProgressOf(t) },
 		Diary:     func(device string) (any, bool) { return p.devices.Diary(device) },
 		Strangers: func() any { return p.devices.Strangers() },
+		Events:    p.events,
 		Save:      p.node.Save,
 		Rescue:    rescue{p},
 		Leave: func(ctx context.Context) error {

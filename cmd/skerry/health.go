@@ -1,47 +1,47 @@
 package main
 
 import (
-	"cmp"
 	"context"
-	"fmt"
+	"time"
 
 	"skerry/cloudsync"
 	"skerry/cluster/health"
-	"skerry/device/camera"
+	"skerry/fsm"
 )
+
+// judgeEvery is the longest time between two verdicts.
+const judgeEvery = 5 * time.Second
 
 // health is what the parts beside the node say to who makes the verdict on the site.
 func (p *parts) health() (h health.Parts) {
 	if p.bucket != nil {
 		if s, err := p.bucket.Status(context.Background()); err == nil { // of this node's own view, which waits for nobody
-			h.Bucket = bucketHealth(&s)
+			h.Bucket = bucketHealth(&s, p.ages)
 		}
 	}
 	for _, cam := range p.cameras {
 		if s := cam.Stats(); !s.Connected && s.LastError != "" {
-			h.Troubles = append(h.Troubles, cameraTrouble(p.node.Name(), &s))
+			h.Cameras = append(h.Cameras, health.FailedCamera{Device: s.Device, Failure: s.LastError})
 		}
 	}
 	if p.backups != nil {
 		if s := p.backups.State(); s.Error != "" {
-			h.Troubles = append(h.Troubles, backupTrouble(p.node.Name(), &s))
+			h.Backup = &health.FailedBackup{Dir: s.Dir, Failure: s.Error}
 		}
+	}
+	if p.webhook != nil {
+		h.Webhook = new(p.webhook.State())
 	}
 	return h
 }
 
-func backupTrouble(node string, s *backupState) health.Trouble {
-	return health.Trouble{
-		Text:   "the site is not backed up by " + node,
-		Detail: fmt.Sprintf("Its last file in %s is %s. It ended with: %s.", s.Dir, cmp.Or(s.Last, "none"), s.Error),
-		Do:     "Look after that folder and its disk. It is tried again every few minutes.",
-	}
-}
-
-func bucketHealth(s *cloudsync.Status) *health.Bucket {
+func bucketHealth(s *cloudsync.Status, ages cloudsync.Ages) *health.Bucket {
 	b := &health.Bucket{Failure: s.LastError, Stopped: s.State == cloudsync.Stopped}
 	for _, t := range s.Tables {
 		b.Behind = max(b.Behind, t.LagSeconds)
+	}
+	if b.Backlog = s.Tables[fsm.Readings].BacklogRows; b.Backlog > 0 {
+		b.Due = max(0, ages.Of(b.Backlog).Seconds()-b.Behind)
 	}
 	return b
 }
@@ -55,10 +55,22 @@ func (p *parts) leadersBucket(ctx context.Context) (why string, stopped bool) {
 	return r.Parts.Bucket.Failure, r.Parts.Bucket.Stopped
 }
 
-func cameraTrouble(node string, s *camera.Stats) health.Trouble {
-	return health.Trouble{
-		Text:   fmt.Sprintf("camera %s of %s gives no pictures", s.Device, node),
-		Detail: "It ended with: " + s.LastError + ".",
-		Do:     "Look after its power, its network and its password. It is asked again by itself.",
+// followVerdict has the verdict made while nobody asks for it, for the events and the webhook.
+func (p *parts) followVerdict(ctx context.Context) {
+	tick := time.NewTicker(judgeEvery)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+		v := p.node.Verdict()
+		if p.webhook == nil {
+			continue
+		}
+		if err := p.webhook.Follow(ctx, &v); err != nil && ctx.Err() == nil {
+			p.log.Error("the webhook was not told how the site is: check --webhook and the network; it is tried again", "err", err)
+		}
 	}
 }

@@ -12,8 +12,10 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"skerry/api"
+	"skerry/api/webhook"
 	"skerry/cloudsync"
 	"skerry/cluster"
+	"skerry/cluster/health"
 	"skerry/cluster/logstore"
 	"skerry/coap"
 	"skerry/device/camera"
@@ -43,7 +45,9 @@ type parts struct {
 	cameras   []*camera.Camera
 	backups   *backups // nil without --backup
 	floating  []floating
-	shipAfter time.Duration
+	history   *health.History
+	webhook   *webhook.Sender // nil without --webhook
+	ages      cloudsync.Ages
 	address   string             // of the machine, where the others know the node by it; "" for one that was given
 	heir      bool               // the data directory was there before
 	leave     context.CancelFunc // ends the parts: the node has left the site, or starts again
@@ -54,7 +58,8 @@ type parts struct {
 // runAgent runs a node until ctx is done, the node has left its site, or a part
 // cannot go on.
 func runAgent(ctx context.Context, s settings, logTo io.Writer) error {
-	log := s.logger(logTo)
+	history := &health.History{}
+	log := s.logger(logTo, history)
 	for {
 		now := s
 		if !s.dev {
@@ -62,7 +67,7 @@ func runAgent(ctx context.Context, s settings, logTo io.Writer) error {
 				return err
 			}
 		}
-		again, err := runParts(ctx, now, log)
+		again, err := runParts(ctx, now, log, history)
 		if !again || err != nil || ctx.Err() != nil {
 			return err
 		}
@@ -71,10 +76,11 @@ func runAgent(ctx context.Context, s settings, logTo io.Writer) error {
 
 // runParts is one run of all parts; again says that there is to be another: the node has
 // become another server, or is at another address.
-func runParts(ctx context.Context, s settings, log *slog.Logger) (again bool, err error) {
+func runParts(ctx context.Context, s settings, log *slog.Logger, history *health.History) (again bool, err error) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	p := parts{log: log, leave: stop, shipAfter: s.shipAfter}
+	p := parts{log: log, leave: stop, history: history, ages: cloudsync.DefaultAges()}
+	p.ages.Latest = s.shipAfter
 	// Nothing that was acknowledged waits for the stores to close, so what goes
 	// wrong then is told and fails nothing.
 	defer func() {
@@ -95,9 +101,10 @@ func runParts(ctx context.Context, s settings, log *slog.Logger) (again bool, er
 	return p.again.Load(), err
 }
 
-// logger writes the agent's log.
-func (s *settings) logger(to io.Writer) *slog.Logger {
-	return slog.New(newOnceHandler(slog.NewTextHandler(to, &slog.HandlerOptions{Level: s.logLevel})))
+// logger writes the agent's log. Its errors are events too.
+func (s *settings) logger(to io.Writer, history *health.History) *slog.Logger {
+	text := slog.NewTextHandler(to, &slog.HandlerOptions{Level: s.logLevel})
+	return slog.New(newOnceHandler(slog.NewMultiHandler(text, errorEvents{history})))
 }
 
 // open opens the parts in the order in which they need each other. Where it
@@ -107,13 +114,16 @@ func (p *parts) open(s settings) (err error) {
 	if s.moves {
 		p.address = s.advertise
 	}
+	if s.webhook != "" {
+		p.webhook = &webhook.Sender{URL: s.webhook, Site: s.site, Node: s.name}
+	}
 	c := cluster.Config{
 		Name: s.name, Site: s.site, Dir: s.data,
 		Cluster: s.cluster, Gossip: s.gossip, Advertise: s.advertise, HTTP: s.http, CoAP: s.doors.coap,
 		Found: s.found, Secured: !s.dev, Join: s.join,
 		Profile: s.profile, LogStore: logstore.Kind(s.logStore), Linger: s.linger, SnapshotBytes: s.snapAfter, Reserve: s.reserve,
 		FetchRate: s.fetchRate, ScrubRate: s.scrubRate, NoReplaceWait: s.dev,
-		Parts: p.health, Version: version, Logger: p.log,
+		Parts: p.health, History: p.history, Version: version, Logger: p.log,
 	}
 	nextVersion(&c)
 	if p.node, err = cluster.Open(c); err != nil {
@@ -171,6 +181,7 @@ func (p *parts) run(ctx context.Context) error {
 	}
 	g.Go(func() error { tuneRuntime(doors, p.node); return nil })
 	g.Go(func() error { return task.NewRunner(task.At(p.node), p.node.Name(), p.log).Run(doors) })
+	g.Go(func() error { p.followVerdict(doors); return nil })
 	g.Go(func() error { p.tryNext(doors); return nil })
 	if p.backups != nil {
 		g.Go(func() error { p.backups.Run(doors); return nil })
@@ -200,9 +211,7 @@ func (p *parts) duties() []cluster.Duty {
 	scheduler := task.NewScheduler(task.At(p.node), p.node.Members, p.log)
 	duties := []cluster.Duty{scheduler.Duty}
 	if p.bucket != nil {
-		ages := cloudsync.DefaultAges()
-		ages.Latest = p.shipAfter
-		cutter := cloudsync.NewCutter(ages, cloudsync.OfNode(p.node), p.log)
+		cutter := cloudsync.NewCutter(p.ages, cloudsync.OfNode(p.node), p.log)
 		duties = append(duties, p.bucket.Duty, cutter.Duty)
 	}
 	return duties

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
+	"net/url"
 	"os"
 	"slices"
 	"strings"
@@ -50,6 +51,7 @@ type settings struct {
 	found     bool // begin a site if data is empty
 	join      []string
 	cloud     string
+	webhook   string // URL, "" for none
 	backup    string // folder for a snapshot file each night, "" for none
 	keep      int    // how many of those stay
 	profile   string
@@ -94,6 +96,7 @@ func agentFlags() []cli.Flag {
 		text("advertise", "", "`HOST` at which the other nodes reach this one (default: that of --cluster, or the machine's address)"),
 		list("join", "gossip `ADDRESS`es of other nodes, with commas between them; with --dev an empty --data begins a site where there are none"),
 		text("cloud", "", "`URL` of the bucket, as s3://bucket/prefix or file:///var/lib/bucket; docs/cloud.md has more (default: none)"),
+		text("webhook", "", "`URL` to which each change of the verdict is posted, by one of the gateways that have it (default: none)"),
 		text("backup", "", "`DIR` into which a snapshot file of the site is written each night, best on another disk (default: none)"),
 		&cli.IntFlag{Name: "backup-keep", Value: 7, Usage: "how many, `N`, of these files are kept", EnvVars: env("backup-keep")},
 		text("profile", "ssd", "what the disk is: ssd, sdcard, or wan where the nodes are far apart"),
@@ -147,7 +150,7 @@ func agentSettings(c *cli.Context) (settings, error) {
 		http: c.String("http"), httpCert: c.String("http-cert"), httpKey: c.String("http-key"),
 		cluster: c.String("cluster"), gossip: c.String("gossip"), advertise: c.String("advertise"),
 		join:  splitList(c.StringSlice("join")),
-		cloud: c.String("cloud"), backup: c.String("backup"), keep: c.Int("backup-keep"), profile: c.String("profile"), logStore: c.String("log-store"),
+		cloud: c.String("cloud"), webhook: c.String("webhook"), backup: c.String("backup"), keep: c.Int("backup-keep"), profile: c.String("profile"), logStore: c.String("log-store"),
 		shipAfter: c.Duration("ship-after"), snapAfter: c.Int64("snapshot-after"), reserve: c.Int64("reserve"), fetchRate: c.Int64("fetch-rate"), scrubRate: c.Int64("scrub-rate"), dev: c.Bool("dev"), devUnsafe: c.Bool("dev-unsafe-addresses"),
 	}
 	s.setDefaults()
@@ -179,6 +182,9 @@ func agentSettings(c *cli.Context) (settings, error) {
 	}
 	if s.shipAfter < minShipAfter || s.shipAfter > maxShipAfter {
 		return settings{}, usagef("--ship-after %s is out of range: %s to %s", s.shipAfter, minShipAfter, maxShipAfter)
+	}
+	if u, err := url.Parse(s.webhook); s.webhook != "" && (err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https") {
+		return settings{}, usagef("--webhook is not a URL: write https://HOST/PATH") // it is not told: it may hold a secret
 	}
 	if s.keep < 1 {
 		return settings{}, usagef("--backup-keep %d: keep 1 file or more", s.keep)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -31,8 +32,9 @@ func status(ctx context.Context, c *call) (any, func(*table), error) {
 	}
 	var s struct {
 		cluster.Status
-		Verdict health.Verdict `json:"verdict"`
-		Cameras []camera.Stats `json:"cameras"`
+		Verdict  health.Verdict   `json:"verdict"`
+		Gateways []health.Gateway `json:"gateways"`
+		Cameras  []camera.Stats   `json:"cameras"`
 	}
 	if err := json.Unmarshal(raw, &s); err != nil {
 		return nil, nil, fmt.Errorf("status: %w", err)
@@ -40,13 +42,11 @@ func status(ctx context.Context, c *call) (any, func(*table), error) {
 	meet(ctx, c)
 	return raw, func(t *table) {
 		t.line(s.Verdict.Sentence)
-		for _, trouble := range s.Verdict.Troubles {
-			printTrouble(t, &trouble)
-		}
+		printReasons(t, s.Verdict.Reasons)
 		t.line("")
 		t.row("NAME", "ROLE", "HEALTH", "DISK", "UP")
-		for i := range s.Verdict.Gateways {
-			g := &s.Verdict.Gateways[i]
+		for i := range s.Gateways {
+			g := &s.Gateways[i]
 			t.row(g.Name, g.Role, g.Health, diskText(g.Report), upText(g.Report))
 		}
 		for i := range s.Cameras {
@@ -55,12 +55,21 @@ func status(ctx context.Context, c *call) (any, func(*table), error) {
 	}, nil
 }
 
-// printTrouble prints what is wrong, and below it what to do.
-func printTrouble(t *table, trouble *health.Trouble) {
-	t.line("")
-	t.line("- " + trouble.Text)
-	for _, text := range []string{trouble.Detail, trouble.Do} {
-		for _, line := range fold(text, 78) {
+// printReasons prints what is wrong, and below it what to do: once where that is the same for
+// several gateways.
+func printReasons(t *table, reasons []health.Reason) {
+	advice := func(i int) []string {
+		return append(fold(reasons[i].Detail.String(), 78), fold(reasons[i].Do.String(), 78)...)
+	}
+	for i, r := range reasons {
+		if i == 0 || !slices.Equal(advice(i-1), advice(i)) {
+			t.line("")
+		}
+		t.line("- " + r.Text.String())
+		if i+1 < len(reasons) && slices.Equal(advice(i), advice(i+1)) {
+			continue
+		}
+		for _, line := range advice(i) {
 			t.line("  " + line)
 		}
 	}
@@ -91,5 +100,5 @@ func upText(r *health.Report) string {
 	if r == nil {
 		return "-"
 	}
-	return health.Age(r.Uptime)
+	return health.Age(r.Uptime).String()
 }

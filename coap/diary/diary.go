@@ -5,6 +5,7 @@ package diary
 
 import (
 	"net/netip"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -153,4 +154,24 @@ func (y *Diary) Entry(device string, siteTime func(time.Time) fsm.Time) (entry E
 		entry.Refusal = &last
 	}
 	return entry, true
+}
+
+// Refused is the last refusal of a device.
+type Refused struct {
+	Device string
+	Refusal
+}
+
+// Refusals are those of the devices that were refused last, limit at most, the latest first.
+// siteTime is as for Entry.
+func (y *Diary) Refusals(limit int, siteTime func(time.Time) fsm.Time) (list []Refused) {
+	y.mu.Lock()
+	for device, e := range y.devices.All() {
+		if e.Refusal != nil {
+			list = append(list, Refused{device, Refusal{At: siteTime(e.refused), Code: e.Refusal.Code, Text: e.Refusal.Text}})
+		}
+	}
+	y.mu.Unlock()
+	slices.SortFunc(list, func(a, b Refused) int { return b.At.Compare(a.At.Time) })
+	return list[:min(limit, len(list))]
 }

@@ -7,13 +7,13 @@ export function Columns({ status, clocks }) {
   return html`
     <section class="columns" aria-label="The way of the readings">
       <${Devices} status=${status} clocks=${clocks} />
-      <${Gateways} gateways=${status.verdict.gateways} />
+      <${Gateways} gateways=${status.gateways} />
       <${Cloud} cloud=${status.cloud} leader=${leaderOf(status)} />
     </section>`
 }
 
-function leaderOf({ verdict }) {
-  return verdict.gateways.find((g) => g.role === 'leader' && g.report)
+function leaderOf({ gateways }) {
+  return gateways.find((g) => g.role === 'leader' && g.report)
 }
 
 function Devices({ status, clocks }) {

@@ -55,7 +55,7 @@ function Page() {
       ${secured === 'true' && html`<form method="post" action="/logout"><button>Log out</button></form>`}
     </header>
     <main class=${lostSince ? 'stale' : ''}>
-      ${lostSince ? html`<${Lost} since=${lostSince} gateways=${verdict.gateways} />` : html`<${Verdict} ...${verdict} />`}
+      ${lostSince ? html`<${Lost} since=${lostSince} gateways=${status.gateways} />` : html`<${Verdict} ...${verdict} />`}
       <${Columns} status=${status} clocks=${clocks} />
       <div class="wide">
         ${shown.chosen.length > 0 && html`<${Chart} ...${shown} change=${change} />`}
@@ -65,7 +65,7 @@ function Page() {
     </main>`
 }
 
-function Verdict({ state, headline, detail, do: what, troubles }) {
+function Verdict({ level: state, headline, detail, do: what, reasons: troubles }) {
   return html`
     <section class="verdict ${state}" role="status">
       <h1>${headline}</h1>

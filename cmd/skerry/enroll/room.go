@@ -17,6 +17,7 @@ import (
 	"skerry/cluster/datadir"
 	"skerry/cluster/disk"
 	"skerry/cluster/health"
+	"skerry/cluster/health/language"
 	"skerry/fsm"
 )
 
@@ -117,10 +118,12 @@ func (r *room) handler() http.Handler {
 			cluster.Status
 			Verdict health.Verdict `json:"verdict"`
 		}{Status: cluster.Status{Node: r.Name, State: Empty, Unready: r.waitsFor(), Version: r.Version}}
-		status.Verdict = health.Verdict{State: health.Down, Sentence: r.Name + " is in no site yet", Troubles: []health.Trouble{{
-			Text: "this gateway takes no readings",
-			Do:   "sudo skerry init --site NAME begins a site with it, sudo skerry join GATEWAY TOKEN has it join one",
-		}}}
+		reason := health.Reason{
+			Code: "no-site", Node: r.Name, Text: language.Verbatim("this gateway takes no readings"),
+			Do: language.Verbatim("sudo skerry init --site NAME begins a site with it, sudo skerry join GATEWAY TOKEN has it join one"),
+		}
+		headline := language.Say("{0} is in no site yet", r.Name)
+		status.Verdict = health.Verdict{Level: health.Down, Sentence: headline.String(), Headline: headline, Do: reason.Do, Reasons: []health.Reason{reason}}
 		answer(w, http.StatusOK, status)
 	})
 	mux.HandleFunc("POST "+InitPath, func(w http.ResponseWriter, req *http.Request) { serve(r, w, req, r.begin) })
