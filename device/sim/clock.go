@@ -15,10 +15,10 @@ type clock struct {
 // tick is the resolution of a clock, in microseconds.
 const tick = 1000
 
-// newClock gives most devices a fair clock, and some one that is hours ahead: it shows
+// newClock gives a device a fair clock, but one in forty a clock that is hours ahead: it shows
 // local time for UTC.
-func newClock(r *rand.Rand) clock {
-	if r.Float64() < 0.2 {
+func newClock(r *rand.Rand, index int) clock {
+	if index%40 == 7 {
 		return clock{offset: time.Duration(1+r.IntN(11)) * time.Hour}
 	}
 	return clock{offset: time.Duration(r.NormFloat64() * float64(200*time.Millisecond))}

@@ -3,9 +3,11 @@ package sim
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"skerry/device"
+	"skerry/fsm"
 )
 
 // maxKept bounds the readings a device keeps while its radio is out; the newest
@@ -31,8 +33,10 @@ type sensor struct {
 	rand     *rand.Rand
 	clock    clock
 	channels []channel
-	packs    bool // sends packs, and keeps readings over an outage
-	batch    int  // measurements a message holds, 1 unless it packs
+	packs    bool          // sends packs, and keeps readings over an outage
+	batch    int           // measurements a message holds, 1 unless it packs
+	wired    bool          // has no outages
+	logEvery time.Duration // between two measurements before the simulation runs
 
 	outage int // measurements left until the radio is back
 	kept   []kept
@@ -44,37 +48,50 @@ type kept struct {
 	taken   time.Time
 }
 
-// newSensor makes the sensor of an index: four kinds in turn.
-func newSensor(seed uint64, index int, start time.Time) *sensor {
-	r := rand.New(rand.NewPCG(seed, uint64(index)))
-	s := &sensor{home: index, rand: r, clock: newClock(r), packs: r.IntN(3) == 0, batch: 1}
-	curveOf := func(base, swing, peak, drift, noise float64, resolution int) signal {
-		return &curve{r, start, base, swing, peak, drift, noise, resolution, 0}
+// names are those of the first devices; later ones get a number, too. Each column is one kind.
+var names = [...]string{
+	ColdRoom, "water-meter", "seawater-pump", "loading-door",
+	"packing-hall", "power-meter", "washdown-pump", "north-gate",
+	"office", "gas-meter", "coolant-pump", "staff-door",
+	"workshop", "diesel-meter", "drain-pump", "quay-gate",
+	"dry-store", "heat-meter", "fire-pump", "roof-hatch",
+}
+
+func nameOf(index int) string {
+	if index < len(names) {
+		return names[index]
 	}
-	kind := ""
+	again := names[4:] // there is only one cold room
+	return fmt.Sprintf("%s-%d", again[(index-4)%len(again)], (index-4)/len(again)+1)
+}
+
+// newSensor makes the sensor of an index: the cold room's, then four kinds in turn.
+func newSensor(c *Config, index int) *sensor {
+	r := rand.New(rand.NewPCG(c.Seed, uint64(index)))
+	s := &sensor{name: nameOf(index), home: index, rand: r, clock: newClock(r, index), packs: r.IntN(3) == 0, batch: 1, logEvery: time.Minute}
+	if index == 0 {
+		s.channels, s.clock = coldRoom(r, c.Visits), clock{}
+		s.packs, s.wired, s.logEvery = true, true, Stay // so it misses no visit
+		return s
+	}
 	switch index % 4 {
 	case 0:
-		kind = "climate"
 		s.channels = []channel{
-			{"temperature", "Cel", curveOf(8+r.Float64()*14, 2+r.Float64()*5, 14, 0.02*r.NormFloat64(), 0.4, 1)},
-			{"humidity", "%RH", curveOf(45+r.Float64()*25, -5-r.Float64()*10, 14, 0.05*r.NormFloat64(), 1.5, 1)},
+			{"temperature", "Cel", quantity(r, daily(16+r.Float64()*5, 2+r.Float64(), 14), 0.2, 2)},
+			{"humidity", "%RH", quantity(r, daily(45+r.Float64()*15, -5-r.Float64()*5, 14), 1, 1)},
 		}
 	case 1:
-		kind = "meter"
 		s.clock = clock{none: true}
-		s.channels = []channel{{"pulses", "", newCounter(r, start)}}
+		s.channels = []channel{{"pulses", "", counter(r)}}
 	case 2:
-		kind = "pump"
 		s.channels = []channel{
-			{"pressure", "Pa", curveOf(250_000+r.Float64()*50_000, 8000, 19, -40, 900, -2)},
-			{"battery", "V", curveOf(3.6, 0.02, 15, -0.01, 0.005, 3)},
-			{"status", "", &condition{r}},
+			{"pressure", "kPa", quantity(r, daily(250+r.Float64()*50, 8, 19), 2, 1)},
+			{"current", "A", quantity(r, daily(4+r.Float64()*6, 0.5, 19), 0.1, 2)},
+			{"status", "", mostly(r, fsm.TextValue("ok"), fsm.TextValue("radio weak"))},
 		}
 	case 3:
-		kind = "door"
-		s.channels = []channel{{"open", "", &contact{rand: r}}}
+		s.channels = []channel{{"open", "", mostly(r, fsm.FlagValue(false), fsm.FlagValue(true))}}
 	}
-	s.name = fmt.Sprintf("%s-%d", kind, index/4+1)
 	if s.packs {
 		s.batch = 1 + r.IntN(5)
 	}
@@ -86,26 +103,30 @@ func newSensor(seed uint64, index int, start time.Time) *sensor {
 func (s *sensor) measure(now time.Time) (send bool) {
 	if s.outage > 0 {
 		s.outage--
-	} else if s.rand.Float64() < outageChance {
+	} else if !s.wired && s.rand.Float64() < outageChance {
 		s.outage = 5 + s.rand.IntN(25)
 	}
 	if s.outage > 0 && !s.packs {
 		return false // nothing to keep it in
 	}
-	at := s.clock.at(now)
-	for _, c := range s.channels {
-		if len(s.kept) == maxKept {
-			return s.outage == 0
-		}
-		s.kept = append(s.kept, kept{device.Reading{
-			Device: s.name, Resource: c.resource, Unit: c.unit, Time: at, Value: c.signal.measure(now),
-		}, now})
+	if len(s.kept)+len(s.channels) <= maxKept {
+		s.keep(now)
 	}
 	return s.outage == 0 && len(s.kept) >= s.batch*len(s.channels)
 }
 
-// next takes as many of the kept readings as go into one message, encoded as
-// this device does; none when nothing is kept.
+// keep adds one reading of each channel to those that wait.
+func (s *sensor) keep(now time.Time) {
+	at := s.clock.at(now)
+	for _, c := range s.channels {
+		s.kept = append(s.kept, kept{device.Reading{
+			Device: s.name, Resource: c.resource, Unit: c.unit, Time: at, Value: c.signal(now),
+		}, now})
+	}
+}
+
+// next takes as many of the kept readings as go into one message; none when nothing is
+// kept. Every device sends more than one measurement as a pack.
 func (s *sensor) next(now time.Time) (m device.Message, readings []device.Reading, err error) {
 	if len(s.kept) == 0 {
 		return m, nil, nil
@@ -118,11 +139,11 @@ func (s *sensor) next(now time.Time) (m device.Message, readings []device.Readin
 		}
 	}
 	n := 1
-	if s.packs {
+	if s.packs || len(readings) > len(s.channels) {
 		m, n, err = device.Pack(readings)
 	} else {
 		m, err = device.Single(readings[0])
 	}
 	s.kept = append(s.kept[:0], s.kept[n:]...)
-	return m, readings[:n:n], err
+	return m, slices.Clone(readings[:n]), err
 }

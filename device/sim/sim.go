@@ -8,6 +8,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"skerry/device"
 )
 
@@ -19,6 +21,7 @@ type Config struct {
 	Seed    uint64
 	Devices int           // 1 to MaxDevices
 	Every   time.Duration // between two measurements of a device
+	Visits  Visits        // to the cold room; without a Start they start now
 	Log     *slog.Logger  // nil is slog.Default
 }
 
@@ -28,6 +31,9 @@ func (c *Config) validate() error {
 	}
 	if c.Every < time.Millisecond {
 		return fmt.Errorf("sim: a measurement every %s, want 1ms or more", c.Every)
+	}
+	if c.Visits.Start.IsZero() {
+		c.Visits.Start = time.Now()
 	}
 	if c.Log == nil {
 		c.Log = slog.Default()
@@ -39,6 +45,7 @@ func (c *Config) validate() error {
 type Sim struct {
 	config  Config
 	courier *device.Courier
+	sensors []*sensor
 }
 
 // New makes a simulation whose messages the courier delivers.
@@ -46,7 +53,28 @@ func New(c Config, courier *device.Courier) (*Sim, error) {
 	if err := c.validate(); err != nil {
 		return nil, err
 	}
-	return &Sim{config: c, courier: courier}, nil
+	s := &Sim{config: c, courier: courier}
+	for i := range c.Devices {
+		s.sensors = append(s.sensors, newSensor(&c, i))
+	}
+	return s, nil
+}
+
+// SendPast has the first twenty sensors send what they measured in the time up to now, as
+// devices do that found no gateway for so long. It may be called once, before Run, and
+// returns when all is answered, or 30 s after ctx is done.
+func (s *Sim) SendPast(ctx context.Context, past time.Duration) error {
+	sending, cut := drain(ctx)
+	defer cut()
+	now := time.Now()
+	var g errgroup.Group
+	for _, sensor := range s.sensors[:min(len(s.sensors), len(names))] {
+		for ago := past.Truncate(sensor.logEvery); ago >= 0; ago -= sensor.logEvery {
+			sensor.keep(now.Add(-ago))
+		}
+		g.Go(func() error { return s.send(sending, sensor) })
+	}
+	return g.Wait()
 }
 
 // Run simulates until ctx is done, then lets messages under way come to their
@@ -58,10 +86,8 @@ func (s *Sim) Run(ctx context.Context) error {
 	sending, cut := drain(measuring)
 	defer cut()
 
-	start := time.Now()
 	var wg sync.WaitGroup
-	for i := range s.config.Devices {
-		sensor := newSensor(s.config.Seed, i, start)
+	for _, sensor := range s.sensors {
 		wg.Go(func() {
 			if err := s.live(measuring, sending, sensor); err != nil {
 				stop(err)

@@ -129,6 +129,12 @@ func decode(m device.Message, received int64) ([]fsm.Reading, error) {
 // simulate runs a crowd for a while, in virtual time.
 func simulate(t *testing.T, s *site, c sim.Config, d time.Duration) *device.Ledger {
 	t.Helper()
+	return simulateWithPast(t, s, c, 0, d)
+}
+
+// simulateWithPast has the crowd send its past first, unless that is 0.
+func simulateWithPast(t *testing.T, s *site, c sim.Config, past, d time.Duration) *device.Ledger {
+	t.Helper()
 	ledger := new(device.Ledger)
 	synctest.Test(t, func(t *testing.T) {
 		courier, err := device.NewCourier(fmt.Sprint("run", c.Seed), ledger, s, s, s)
@@ -139,6 +145,11 @@ func simulate(t *testing.T, s *site, c sim.Config, d time.Duration) *device.Ledg
 		crowd, err := sim.New(c, courier)
 		if err != nil {
 			t.Fatal(err)
+		}
+		if past > 0 {
+			if err := crowd.SendPast(t.Context(), past); err != nil {
+				t.Fatal(err)
+			}
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), d)
 		defer cancel()
@@ -152,7 +163,7 @@ func simulate(t *testing.T, s *site, c sim.Config, d time.Duration) *device.Ledg
 func TestWhatTheCrowdSentIsInTheHistoryOnce(t *testing.T) {
 	for seed := uint64(1); seed <= 3; seed++ {
 		s := newSite(seed)
-		ledger := simulate(t, s, sim.Config{Seed: seed, Devices: 60, Every: time.Second}, 4*time.Minute)
+		ledger := simulateWithPast(t, s, sim.Config{Seed: seed, Devices: 60, Every: time.Second}, time.Hour, 4*time.Minute)
 		got := ledger.Compare(slices.Values(s.history))
 		t.Logf("seed %d: %+v", seed, got)
 		if !got.OK() || got.Foreign != 0 || got.Unanswered != 0 || got.Acked < 10_000 || got.Acked != len(s.history) {
@@ -206,14 +217,14 @@ func TestTheCrowdIsAsMixedAsRealOnes(t *testing.T) {
 
 func TestTemperaturesFollowTheDay(t *testing.T) {
 	s := newSite(5)
-	simulate(t, s, sim.Config{Seed: 5, Devices: 4, Every: time.Minute}, 48*time.Hour)
+	simulate(t, s, sim.Config{Seed: 5, Devices: 5, Every: time.Minute}, 48*time.Hour)
 	var night, noon, nights, noons float64
 	for _, r := range s.history {
-		if r.Resource != "temperature" {
+		if r.Resource != "temperature" || r.Device == sim.ColdRoom {
 			continue
 		}
 		if v := r.Value.Number; v < -30 || v > 50 || fsm.FormatNumber(v) != strconv.FormatFloat(v, 'f', -1, 64) || len(fsm.FormatNumber(v)) > 5 {
-			t.Fatalf("got %v, want a temperature with one decimal", v)
+			t.Fatalf("got %v, want a temperature with two decimals", v)
 		}
 		switch time.UnixMicro(r.Received).UTC().Hour() {
 		case 2:
