@@ -18,6 +18,7 @@ type Format uint16
 
 const (
 	FormatText      Format = 0
+	FormatJPEG      Format = 22
 	FormatJSON      Format = 50
 	FormatSenMLJSON Format = 110
 )

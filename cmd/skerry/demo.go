@@ -18,13 +18,14 @@ func demoCommand() *cli.Command {
 		Name:  "demo",
 		Usage: "show a site of several nodes at work on this machine",
 		Description: "Starts the nodes as child processes, with simulated sensors, a camera, a count and a bucket in a\n" +
-			"folder. At the end it reads every node's history and holds it against what the sensors were told.",
+			"folder. Open the address of the first line to see why the cold room warms up.\n" +
+			"At the end it reads every node's history and holds it against what the sensors were told.",
 		Flags: []cli.Flag{
 			&cli.IntFlag{Name: "nodes", Value: 3, Usage: "how many nodes, `N`"},
 			&cli.DurationFlag{Name: "duration", Usage: "how long, `D` (default: until Ctrl-C)"},
-			&cli.DurationFlag{Name: "kill-leader-every", Usage: "kill the leader's process with -9 every `D` and start it again"},
+			&cli.DurationFlag{Name: "kill-leader-every", Usage: "kill the leader's process with -9 every `D` and start it again after half of that, 5s at most"},
 			&cli.StringFlag{Name: "dir", Usage: "empty `DIR` for the nodes and the bucket, kept afterwards (default: a temporary one)"},
-			&cli.IntFlag{Name: "sensors", Value: 60, Usage: "how many sensors, `N`"},
+			&cli.IntFlag{Name: "sensors", Value: 20, Usage: "how many sensors, `N`"},
 			&cli.DurationFlag{Name: "every", Value: time.Second, Usage: "how often, `D`, a sensor measures"},
 			&cli.Uint64Flag{Name: "seed", Usage: "`SEED` of the sensors (default: random)"},
 		},

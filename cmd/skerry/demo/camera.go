@@ -1,6 +1,9 @@
 package demo
 
 import (
+	"bytes"
+	"context"
+	"fmt"
 	"image"
 	"image/color"
 	"image/draw"
@@ -8,10 +11,13 @@ import (
 	"net"
 	"net/http"
 	"time"
+
+	"skerry/device"
+	"skerry/device/sim"
 )
 
 // cameraName is the device that watches the demo's pictures.
-const cameraName = "camera-1"
+const cameraName = "cold-room-aisle"
 
 // patch is a rectangle of one colour.
 type patch struct {
@@ -42,16 +48,44 @@ func shelf(x int) (patches []patch) {
 	return append(patches, patch{x, 30, 4, 160, steel}, patch{x + 86, 30, 4, 160, steel})
 }
 
-// camera shows a store that a worker walks through every ten seconds.
-type camera struct{ began time.Time }
+// camera shows the cold room, and a worker during each visit.
+type camera struct{ visits sim.Visits }
 
-// ServeHTTP answers with the picture of the moment.
-func (c camera) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
+// picture is the JPEG of a moment. The worker walks from the door to a shelf and back.
+func (c camera) picture(at time.Time) []byte {
 	picture := image.NewRGBA(image.Rect(0, 0, 320, 240))
 	paint(picture, store, 0)
-	paint(picture, worker, int(100*time.Since(c.began).Seconds()+600)%1000-60)
+	if stayed, ok := c.visits.Inside(at); ok {
+		paint(picture, worker, 142+int(140*min(stayed, sim.Stay-stayed)/sim.Stay))
+	}
+	var b bytes.Buffer
+	_ = jpeg.Encode(&b, picture, &jpeg.Options{Quality: 90}) // a buffer takes all
+	return b.Bytes()
+}
+
+// ServeHTTP answers with the picture of the moment. The gateway finds the motion itself.
+func (c camera) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "image/jpeg")
-	_ = jpeg.Encode(w, picture, nil) // a node that is gone asks again
+	_, _ = w.Write(c.picture(time.Now())) // a node that is gone asks again
+}
+
+// sendPast posts a picture of each earlier visit with its time, as a camera does that has kept them.
+func (c camera) sendPast(ctx context.Context, courier *device.Courier) error {
+	now := time.Now()
+	for _, visit := range c.visits.Between(now.Add(-past), now.Add(-sim.Stay)) {
+		at := visit.Add(sim.Stay / 3).Truncate(time.Second)
+		delivery, err := courier.Prepare(device.Message{
+			Path: []string{"r", cameraName, "frame"}, Query: []string{fmt.Sprint("time=", at.Unix())},
+			Format: device.FormatJPEG, Payload: c.picture(at),
+		}, nil, 0)
+		if err == nil {
+			err = delivery.Deliver(ctx)
+		}
+		if err != nil {
+			return fmt.Errorf("post an earlier picture: %w", err)
+		}
+	}
+	return nil
 }
 
 func paint(on draw.Image, patches []patch, right int) {
@@ -61,13 +95,13 @@ func paint(on draw.Image, patches []patch, right int) {
 	}
 }
 
-// startCamera serves a camera on this machine until stop is called.
-func startCamera() (address string, stop func(), err error) {
+// start serves the camera on this machine until stop is called.
+func (c camera) start() (address string, stop func(), err error) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return "", nil, err
 	}
-	server := &http.Server{Handler: camera{time.Now()}, ReadHeaderTimeout: time.Second}
+	server := &http.Server{Handler: c, ReadHeaderTimeout: time.Second}
 	ended := make(chan struct{})
 	go func() { defer close(ended); _ = server.Serve(l) }()
 	return "http://" + l.Addr().String(), func() { _ = server.Close(); <-ended }, nil

@@ -3,6 +3,7 @@ package demo
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"path/filepath"
 	"time"
@@ -11,6 +12,7 @@ import (
 
 	"skerry/cmd/skerry/site"
 	"skerry/device"
+	"skerry/device/sim"
 )
 
 const (
@@ -37,6 +39,7 @@ type demo struct {
 	cfg    Config
 	bucket string // its URL
 	site   *site.Site
+	camera camera
 	ledger device.Ledger
 	meter  meter
 	tell   teller
@@ -48,7 +51,8 @@ type demo struct {
 // kept is report.Err.
 func Run(ctx context.Context, cfg Config) (report Report, err error) {
 	d := &demo{cfg: cfg, bucket: "file://" + filepath.Join(cfg.Dir, "bucket"), tell: teller{w: cfg.Out}}
-	source, stop, err := startCamera()
+	d.camera.visits = sim.Visits{Seed: cfg.Seed, Start: time.Now()}
+	source, stop, err := d.camera.start()
 	if err != nil {
 		return Report{}, err
 	}
@@ -56,17 +60,12 @@ func Run(ctx context.Context, cfg Config) (report Report, err error) {
 	d.site, err = site.Start(ctx, site.Config{
 		Dir: cfg.Dir, Nodes: cfg.Nodes, Site: siteName, Cloud: d.bucket,
 		Args:     []string{"--ship-after", shipAfter},
-		NodeArgs: map[string][]string{"n1": {"--camera", cameraName + "=" + source}},
+		NodeArgs: map[string][]string{fmt.Sprint("n", cfg.Nodes): {"--camera", cameraName + "=" + source}},
 	})
 	if err != nil {
 		return Report{}, err
 	}
 	defer func() { err = errors.Join(err, d.site.Close()) }()
-	d.tell.event("see the site in a browser: http://%s", d.site.Nodes[0].Addresses.HTTP)
-	d.tell.event("%d nodes, in %s", cfg.Nodes, cfg.Dir)
-	for _, n := range d.site.Nodes {
-		d.tell.event("%s: http://%s  coap://%s  log %s", n.Name, n.Addresses.HTTP, n.Addresses.CoAP, n.Log)
-	}
 	kills, err := d.play(ctx)
 	if err != nil {
 		return Report{}, err
@@ -79,21 +78,22 @@ func Run(ctx context.Context, cfg Config) (report Report, err error) {
 
 // play runs the load, and the kills beside it, until its time is over.
 func (d *demo) play(ctx context.Context) (kills int, err error) {
-	if err := d.startTask(ctx); err != nil {
-		return 0, err
-	}
 	load, err := d.newLoad()
 	if err != nil {
 		return 0, err
 	}
 	defer func() { err = errors.Join(err, load.close()) }()
+	if err := d.prepare(ctx, load); err != nil {
+		return 0, err
+	}
+	d.announce()
 	if d.cfg.Duration > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, d.cfg.Duration)
 		defer cancel()
 	}
 	d.began = time.Now()
-	k := killer{site: d.site, every: d.cfg.KillEvery, tell: &d.tell}
+	k := killer{site: d.site, shown: d.shown(), every: d.cfg.KillEvery, tell: &d.tell}
 	g, gctx := errgroup.WithContext(ctx)
 	g.Go(func() error { d.watch(gctx); return nil })
 	g.Go(func() error { return k.run(gctx) })
@@ -101,4 +101,17 @@ func (d *demo) play(ctx context.Context) (kills int, err error) {
 	g.Go(func() error { return d.revive(gctx) })
 	err = g.Wait()
 	return k.kills, err
+}
+
+// shown is the node whose page people are sent to, and which watches the camera. It is the
+// last one, because the first one begins as the leader.
+func (d *demo) shown() *site.Node { return d.site.Nodes[len(d.site.Nodes)-1] }
+
+// announce tells where the page and the nodes are.
+func (d *demo) announce() {
+	d.tell.event("see the site in a browser: http://%s", d.shown().Addresses.HTTP)
+	d.tell.event("%d nodes, in %s", d.cfg.Nodes, d.cfg.Dir)
+	for _, n := range d.site.Nodes {
+		d.tell.event("%s: http://%s  coap://%s  log %s", n.Name, n.Addresses.HTTP, n.Addresses.CoAP, n.Log)
+	}
 }

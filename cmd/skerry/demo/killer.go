@@ -3,22 +3,23 @@ package demo
 import (
 	"context"
 	"errors"
-	"math/rand/v2"
 	"time"
 
 	"skerry/cmd/skerry/site"
 )
 
-// A killed node is down for at least downLeast and less than downMost: long
-// enough for the others to elect, short enough to see it come back.
 const (
-	downLeast = time.Second
-	downMost  = 2 * time.Second
+	// downFor is how long a killed node stays down, so that the page, which asks every 2 s,
+	// shows it. Where kills follow each other fast it is half of the time between two.
+	downFor = 5 * time.Second
+	// spared is how many kills leave out the node whose page people look at.
+	spared = 3
 )
 
 // killer kills the leader's process with SIGKILL again and again.
 type killer struct {
 	site  *site.Site
+	shown *site.Node // whose page people look at
 	every time.Duration
 	tell  *teller
 	kills int // valid when run has returned
@@ -53,7 +54,7 @@ func (k *killer) kill(ctx context.Context) error {
 			return ignoreDone(ctx, err)
 		}
 	}
-	leader, err := k.site.WaitLeader(ctx)
+	leader, err := k.victim(ctx)
 	if err != nil {
 		return ignoreDone(ctx, err)
 	}
@@ -63,12 +64,25 @@ func (k *killer) kill(ctx context.Context) error {
 	}
 	k.kills++
 	k.tell.event("kill -9 %d: leader %s is dead", pid, leader.Name)
-	pause(ctx, downLeast+rand.N(downMost-downLeast))
+	pause(ctx, min(downFor, k.every/2))
 	if err := leader.Start(); err != nil {
 		return err
 	}
 	k.tell.event("%s is started again", leader.Name)
 	return nil
+}
+
+// victim is the leader. While the shown node is spared, it hands the lead over first. Where no
+// other node takes the lead, it is not spared.
+func (k *killer) victim(ctx context.Context) (*site.Node, error) {
+	leader, err := k.site.WaitLeader(ctx)
+	if err != nil || leader != k.shown || k.kills >= spared {
+		return leader, err
+	}
+	if next, err := leader.Client().TransferLead(ctx, ""); err == nil {
+		k.tell.event("%s hands the lead to %s, so that its page stays up", leader.Name, next)
+	}
+	return k.site.WaitLeader(ctx)
 }
 
 // revive starts nodes again that somebody kills by hand, as the README invites to, until ctx is done. It
@@ -84,7 +98,7 @@ func (d *demo) revive(ctx context.Context) error {
 				return err
 			}
 			d.tell.event("%s was killed", killed.Node.Name)
-			pause(ctx, downLeast)
+			pause(ctx, downFor)
 			if err := killed.Node.Start(); err != nil {
 				return err
 			}
