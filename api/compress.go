@@ -4,6 +4,7 @@ import (
 	"compress/gzip"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 )
@@ -35,14 +36,29 @@ type compressor struct {
 // compress is w, or a compressor before it where who asks takes gzip. done ends a whole
 // answer; without it nothing that was held back is sent.
 func compress(w http.ResponseWriter, r *http.Request) (out http.ResponseWriter, done func() error) {
-	takes := slices.ContainsFunc(strings.Split(r.Header.Get("Accept-Encoding"), ","), func(coding string) bool {
-		return strings.TrimSpace(coding) == "gzip"
-	})
-	if !takes || r.Method == http.MethodHead {
+	if !takesGzip(r) || r.Method == http.MethodHead {
 		return w, func() error { return nil }
 	}
 	c := &compressor{ResponseWriter: w}
 	return c, c.end
+}
+
+// takesGzip tells whether who asks takes gzip, and does not prefer the answer as it is (RFC 9110 section 12.5.3).
+func takesGzip(r *http.Request) bool {
+	weights := map[string]float64{}
+	for item := range strings.SplitSeq(strings.ToLower(strings.Join(r.Header.Values("Accept-Encoding"), ",")), ",") {
+		coding, parameter, _ := strings.Cut(item, ";")
+		weight := 1.0
+		if text, ok := strings.CutPrefix(strings.TrimSpace(parameter), "q="); ok {
+			weight, _ = strconv.ParseFloat(text, 64) // 0 for what is no number
+		}
+		weights[strings.TrimSpace(coding)] = weight
+	}
+	weight, named := weights["gzip"]
+	if !named {
+		weight = weights["*"]
+	}
+	return weight > 0 && weight >= weights["identity"]
 }
 
 func (c *compressor) WriteHeader(status int) {

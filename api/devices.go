@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"iter"
+	"math"
 	"net/http"
 	"slices"
 	"strings"
@@ -24,12 +25,20 @@ type Device struct {
 	Note       string   `json:"note,omitempty"`
 }
 
-// getDevices answers with all devices by name: those that have posted or reported
+// getDevices answers with devices by name: those that have posted or reported
 // and those that are registered. Beside them are the strangers at this node's doors, as one
 // may be a device that is not found in the list. Neither the state nor memory is
 // held for the whole list.
 func (d *door) getDevices(w http.ResponseWriter, r *http.Request) error {
-	view, err := d.askedView(r)
+	q := parseQuery(r, "find", "limit", "cursor", "consistency")
+	limit, consistency := math.MaxInt, q.consistency()
+	if q.values.Get("limit") != "" {
+		limit = q.limit()
+	}
+	if err := q.err(); err != nil {
+		return err
+	}
+	view, err := d.view(r.Context(), consistency)
 	if err != nil {
 		return err
 	}
@@ -39,7 +48,12 @@ func (d *door) getDevices(w http.ResponseWriter, r *http.Request) error {
 	enc := json.NewEncoder(out)
 	enc.SetEscapeHTML(false)
 	n, before := 0, `{"devices":[`
-	for row := range deviceRows(r.Context(), view) {
+	var last, next string
+	for row := range deviceRows(r.Context(), view, q.values.Get("cursor"), words(q.values.Get("find"))) {
+		if n == limit {
+			next = last
+			break
+		}
 		if n%chunk == 0 {
 			_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(chunkTimeout))
 		}
@@ -47,12 +61,12 @@ func (d *door) getDevices(w http.ResponseWriter, r *http.Request) error {
 		if err := enc.Encode(&row); err != nil {
 			return err
 		}
-		n, before = n+1, ","
+		n, before, last = n+1, ",", row.Device
 	}
 	if n == 0 {
 		_, _ = out.WriteString(before)
 	}
-	_, _ = out.WriteString("]")
+	_, _ = out.Write(appendText([]byte(`],"next":`), next))
 	if d.Strangers != nil {
 		_, _ = out.WriteString(`,"not_let_in":`)
 		if err := enc.Encode(d.Strangers()); err != nil {
@@ -74,11 +88,14 @@ func (d *door) askedView(r *http.Request) (View, error) {
 }
 
 // deviceRows are the devices that have posted with those that the site knows
-// otherwise, by name.
-func deviceRows(ctx context.Context, view View) iter.Seq[Device] {
+// otherwise, by name: those after a name that have all words in theirs.
+func deviceRows(ctx context.Context, view View, after string, words []string) iter.Seq[Device] {
+	pick := func(name string) bool {
+		return name > after && !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(strings.ToLower(name), word) })
+	}
 	return func(yield func(Device) bool) {
-		others := otherRows(view)
-		for dev := range view.Devices(ctx) {
+		others := slices.DeleteFunc(otherRows(view), func(row Device) bool { return !pick(row.Device) })
+		for dev := range view.DevicesAfter(ctx, after, pick) {
 			for len(others) > 0 && others[0].Device < dev.Name {
 				if !yield(others[0]) {
 					return

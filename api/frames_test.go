@@ -79,6 +79,8 @@ func TestFramesArePickedByWhenTheyWereReceived(t *testing.T) {
 		{"from=" + at(4) + "&to=" + at(7), []int{4, 5, 6}, ""},
 		{"from=" + at(4) + "&to=" + at(7) + "&limit=2", []int{4, 5}, "5"},
 		{"from=" + at(4) + "&to=" + at(7) + "&cursor=5", []int{6}, ""},
+		{"order=desc&limit=2&cursor=8&device=c*", []int{7, 6}, "6"},
+		{"device=other&step=1m", nil, ""},
 		{"to=" + at(3), []int{1, 2}, ""},
 		{"from=2100-01-01T00:00:00Z", nil, ""},
 	} {
@@ -119,4 +121,28 @@ func TestAFrameIsServedWithoutALeaderUnlessItIsErased(t *testing.T) {
 	}
 	whole := open(t, api.At(node.Node), nil)
 	whole.with("GET", "/v1/frames/1", http.Header{"If-None-Match": {tag}}, "").problem(t, http.StatusNotFound, "no-such-frame", "")
+}
+
+func TestAFrameThatIsNamedByItsContentMayBeKept(t *testing.T) {
+	d, node := openNode(t, nil)
+	_, tag := picture(node, 1)
+	if got := d.get("/v1/frames/1?sha256=" + tag[1:17]).Header.Get("Cache-Control"); got != "private, max-age=86400, immutable" {
+		t.Errorf("Cache-Control = %q", got)
+	}
+	d.get("/v1/frames/1?sha256="+tag[2:18]).problem(t, http.StatusNotFound, "no-such-frame", "another sha256")
+	d.get("/v1/frames/1?sha256="+tag[1:16]).problem(t, http.StatusBadRequest, "parameter", "16 to 64")
+}
+
+func TestCamerasAreListedUntilTheyAreErased(t *testing.T) {
+	d, node := openNode(t, nil)
+	picture(node, 1)
+	picture(node, 2)
+	d.stored("", `[{"n":"a/t","v":1}]`)
+	if got := d.get("/v1/cameras").body; !bytes.HasPrefix(got, []byte(`{"cameras":[{"device":"cam","latest":{"seq":2,`)) {
+		t.Errorf("got %s, want the second frame of cam", got)
+	}
+	node.MustPropose(fsm.EraseCommand{Device: "cam"})
+	if got := string(d.get("/v1/cameras").body); got != `{"cameras":[]}`+"\n" {
+		t.Errorf("got %s, want none", got)
+	}
 }

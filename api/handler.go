@@ -8,6 +8,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"skerry/cluster/wait"
 	"skerry/fsm"
 )
 
@@ -17,6 +18,9 @@ type door struct {
 	requests *requestMetrics
 	watchers chan struct{} // holds one of each open watch
 	key      siteKey
+
+	thumbnails *thumbnails
+	attention  *lastAttention
 }
 
 // New is the handler of the node's HTTP contract. It fails when cfg lacks
@@ -30,6 +34,7 @@ func New(cfg Config) (http.Handler, error) {
 		return nil, err
 	}
 	d := &door{Config: cfg, requests: requests, watchers: make(chan struct{}, maxWatchers)}
+	d.thumbnails, d.attention = newThumbnails(), &lastAttention{turn: wait.NewTurn()}
 	mux := http.NewServeMux()
 	for pattern, m := range d.routes() {
 		mux.Handle(pattern, d.serve(pattern, m))
@@ -86,6 +91,9 @@ func (d *door) routes() map[string]methods {
 		"/v1/readings/{device}/{resource}": {"GET": d.getSeries},
 		"/v1/watch":                        {"GET": d.getWatch},
 		"/v1/latest":                       {"GET": d.getLatest},
+		"/v1/windows":                      {"GET": d.getCurves},
+		"/v1/attention":                    {"GET": d.getAttention},
+		"/v1/cameras":                      {"GET": d.getCameras},
 		"/v1/devices":                      {"GET": d.getDevices},
 		"/v1/devices/{device}":             {"GET": d.getDevice, "PUT": bare(d.putDevice), "DELETE": bare(d.deleteDevice)},
 		"/v1/devices/{device}/keys":        {"POST": d.postKey, "DELETE": bare(d.deleteKey)},

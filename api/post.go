@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"io"
 	"math"
 	"mime"
 	"net/http"
@@ -117,19 +116,6 @@ func (d *door) readPack(w http.ResponseWriter, r *http.Request) ([]fsm.Record, e
 		}
 	}
 	return records, nil
-}
-
-// readBody reads a body of at most limit bytes.
-func readBody(w http.ResponseWriter, r *http.Request, limit int64) ([]byte, error) {
-	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, limit))
-	var tooLarge *http.MaxBytesError
-	if errors.As(err, &tooLarge) {
-		return nil, problemf(http.StatusRequestEntityTooLarge, "too-large", "the body is over %d bytes: send it in parts", limit)
-	}
-	if err != nil {
-		return nil, problemf(http.StatusBadRequest, "body", "the body ended early: %s", err)
-	}
-	return body, nil
 }
 
 // item keys a message: by its id or content where these name it, else by chance,

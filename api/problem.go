@@ -74,6 +74,7 @@ var problems = []struct {
 	{cluster.ErrNoVote, http.StatusConflict, "no-vote", 0},
 	{cluster.ErrNotHanded, http.StatusServiceUnavailable, "not-handed", 1},
 	{cluster.ErrCursor, http.StatusBadRequest, "cursor", 0},
+	{cluster.ErrTooMuch, http.StatusBadRequest, "too-much", 0},
 	{cluster.ErrDropped, http.StatusServiceUnavailable, "dropped", 1},
 	{cluster.ErrLevel, http.StatusServiceUnavailable, "level", 60},
 	{cluster.ErrBusy, http.StatusServiceUnavailable, "busy", 10},

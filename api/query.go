@@ -44,7 +44,7 @@ func parseQuery(r *http.Request, known ...string) *query {
 		switch {
 		case !slices.Contains(known, name):
 			q.fail("there is no parameter %q here: %s", name, listed(known))
-		case len(all) > 1:
+		case len(all) > 1 && name != "series":
 			q.fail("parameter %q is given %d times: give it once", name, len(all))
 		}
 	}

@@ -51,13 +51,15 @@ type View interface {
 	// The history of one series by time, and of all by seq.
 	Range(ctx context.Context, q cluster.Query) (cluster.Page, error)
 	Windows(ctx context.Context, q cluster.WindowQuery) (cluster.WindowPage, error)
+	Curves(ctx context.Context, series []fsm.SeriesName, q cluster.WindowQuery) ([]cluster.Curve, error)
 	Scan(q cluster.ScanQuery) Scanner
 	Last(s fsm.Stream) fsm.Seq
 	// Applied returns a channel that is closed when something is applied.
 	Applied() <-chan struct{}
 
 	// The devices that have posted, and their latest values.
-	Devices(ctx context.Context) iter.Seq[cluster.Device]
+	DevicesAfter(ctx context.Context, after string, pick func(device string) bool) iter.Seq[cluster.Device]
+	Attention(ctx context.Context, now int64) (cluster.Attention, error)
 	LatestOf(device string) []fsm.Reading
 	LatestPage(q cluster.LatestQuery) (cluster.Page, error)
 
@@ -68,6 +70,8 @@ type View interface {
 	Document(device string, kind fsm.DocumentKind) (fsm.Document, bool)
 	Reporters() []string
 
+	Cameras() []fsm.Frame
+	Frames(ctx context.Context, q cluster.FrameQuery) ([]fsm.Frame, error)
 	FramesAfter(ctx context.Context, after fsm.Seq, limit int) ([]fsm.Frame, error)
 	JPEG(ctx context.Context, seq fsm.Seq) ([]byte, error)
 

@@ -69,7 +69,11 @@ func TestTheLatestOfEverythingIsByName(t *testing.T) {
 	for _, c := range []struct {
 		query, want string
 	}{
-		{"?clock=wrong", "b/on=2 b/t=4 hall/a/t=5"},
+		{"?series=hall/a/t&series=no/such&series=b/on&series=b/on", "b/on=2 hall/a/t=5"},
+		{"?series=hall/a/t&series=b/on&cursor=b/on", "hall/a/t=5"},
+		{"?until=b/t", "b/on=2 b/t=4"},
+		{"?until=b/t&after=2", "b/on=2"},
+		{"?until=b/on&cursor=b/t", ""},
 		{"?device=c*", "clock/right=0"},
 		{"?device=hall*", "hall/a/t=5"},
 		{"?resource=t&limit=1", "b/t=4 next b/t"},

@@ -53,7 +53,7 @@ func TestErasedReadingsAreInNoAnswer(t *testing.T) {
 		if list, err := view.After(ctx, 0, 1000); err != nil || len(list) != before+after {
 			t.Errorf("in the order of seqs there are %d readings (%v), want %d", len(list), err, before+after)
 		}
-		w, err := view.Windows(ctx, cluster.WindowQuery{Device: "gone", Resource: "t", To: 1000, Step: cluster.MinStep, Aggregate: cluster.Count, Limit: 9})
+		w, err := view.Windows(ctx, cluster.WindowQuery{Device: "gone", Resource: "t", To: 1000, Step: cluster.MinStep, Aggregates: []cluster.Aggregate{cluster.Count}, Limit: 9})
 		if err != nil || len(w.Windows) != 1 || w.Windows[0].Count != after {
 			t.Errorf("windows %+v (%v), want one of %d", w.Windows, err, after)
 		}

@@ -38,6 +38,8 @@ var (
 
 	// ErrCursor: a cursor that no page gave.
 	ErrCursor = replica.ErrCursor
+	// ErrTooMuch: an answer would take more work or memory than one request may.
+	ErrTooMuch = replica.ErrTooMuch
 	// ErrClosed: the node is stopping.
 	ErrClosed = replica.ErrClosed
 	// ErrBusy: too many read the history from files at once.

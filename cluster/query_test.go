@@ -125,7 +125,7 @@ func TestAPageOfLargeValuesEndsEarly(t *testing.T) {
 				}
 			}
 		}
-		w := cluster.WindowQuery{Device: "d", Resource: "r", To: math.MaxInt64, Step: 1e6, Aggregate: cluster.Last, Limit: 1000}
+		w := cluster.WindowQuery{Device: "d", Resource: "r", To: math.MaxInt64, Step: 1e6, Aggregates: []cluster.Aggregate{cluster.Last}, Limit: 1000}
 		total := 0
 		for {
 			page, err := view.Windows(context.Background(), w)

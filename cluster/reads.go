@@ -24,6 +24,10 @@ type (
 	WindowPage  = replica.WindowPage
 	Window      = replica.Window
 	Aggregate   = replica.Aggregate
+	Curve       = replica.Curve
+	FrameQuery  = replica.FrameQuery
+	Attention   = replica.Attention
+	Concern     = replica.Concern
 	Upkeep      = upkeep.Upkeep
 	ScrubStatus = replica.ScrubStatus
 	RotStatus   = replica.RotStatus
@@ -33,11 +37,12 @@ type (
 
 // Aggregates and bounds of queries.
 const (
-	Avg   = replica.Avg
-	Min   = replica.Min
-	Max   = replica.Max
-	Count = replica.Count
-	Last  = replica.Last
+	Avg      = replica.Avg
+	Min      = replica.Min
+	Max      = replica.Max
+	Count    = replica.Count
+	Last     = replica.Last
+	Increase = replica.Increase
 
 	MaxLimit = replica.MaxLimit
 	MinStep  = replica.MinStep

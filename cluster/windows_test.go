@@ -1,13 +1,17 @@
 package cluster_test
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
 	"math/big"
 	"math/rand/v2"
+	"reflect"
+	"slices"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"skerry/cluster"
 	"skerry/fsm"
@@ -28,6 +32,7 @@ func TestWindowsAreWhatTheReadingsSay(t *testing.T) {
 				// From before 1970, mostly as devices send, with late and equal times.
 				micros := (int64(part*400+random.IntN(800)) - 300) * 1e6
 				m.MustPropose(valued(t, random, fmt.Sprint(part, i), micros))
+				time.Sleep(100 * time.Millisecond) // of the bubble's clock
 			}
 			if part < parts-1 {
 				m.MustPropose(&fsm.CutCommand{})
@@ -41,21 +46,21 @@ func TestWindowsAreWhatTheReadingsSay(t *testing.T) {
 		if err != nil || len(all) != readings {
 			t.Fatalf("%d readings (%v)", len(all), err)
 		}
-		for number, name := range cluster.Aggregates {
-			for _, step := range []int64{1_000_000, 7_000_000, 60_000_000, 3600_000_000} {
-				q := cluster.WindowQuery{
-					Device: "pump-7", Resource: "temperature", From: -200_500_000, To: 1_200_500_000, Step: step,
-					Aggregate: cluster.Aggregate(number), Limit: 1 + random.IntN(40),
-				}
-				want := windowsOf(all, q)
-				got := allWindows(t, view, q)
-				if len(got) != len(want) {
-					t.Fatalf("%s of %d: %d windows, want %d", name, step, len(got), len(want))
-				}
-				for _, w := range got {
-					if said := want[w.Start]; !sameWindow(w, said) {
-						t.Fatalf("%s of %d: %+v, want %+v", name, step, w, said)
-					}
+		lists := [][]cluster.Aggregate{{cluster.Avg, cluster.Min, cluster.Max}, {cluster.Avg, cluster.Last}, {cluster.Increase, cluster.Count}}
+		for a := range cluster.Aggregates {
+			lists = append(lists, []cluster.Aggregate{cluster.Aggregate(a)})
+		}
+		for _, q := range []cluster.WindowQuery{
+			{From: -200_500_000, To: 1_200_500_000},
+			{From: all[250].Received, To: all[700].Received, ByReceived: true},
+		} {
+			q.Device, q.Resource = "pump-7", "temperature"
+			series := inOrder(all, q.ByReceived)
+			checkChanges(t, view, q, series)
+			for _, q.Aggregates = range lists {
+				for _, q.Step = range []int64{1_000_000, 7_000_000, 60_000_000, 3600_000_000} {
+					q.Limit = 1 + random.IntN(40)
+					checkWindows(t, view, q, series)
 				}
 			}
 		}
@@ -99,55 +104,107 @@ func allWindows(tb testing.TB, view *cluster.View, q cluster.WindowQuery) (list 
 	}
 }
 
-// windowsOf does what the documentation says, one reading after the other.
-func windowsOf(all []fsm.Reading, q cluster.WindowQuery) map[int64]cluster.Window {
-	members := map[int64][]fsm.Reading{}
-	for _, r := range all {
-		number := r.Value.Kind == fsm.Number || r.Value.Kind == fsm.Flag
-		if r.Time < q.From || r.Time >= q.To || !number && q.Aggregate < cluster.Count {
-			continue
+// inOrder sorts readings that are in seq order by their time, or by when they were received.
+func inOrder(all []fsm.Reading, byReceived bool) []fsm.Reading {
+	all = slices.Clone(all)
+	for i := range all {
+		if byReceived {
+			all[i].Time = all[i].Received
 		}
-		start := int64(math.Floor(float64(r.Time)/float64(q.Step))) * q.Step
-		members[start] = append(members[start], r)
 	}
-	windows := map[int64]cluster.Window{}
-	for start, list := range members {
-		w := cluster.Window{Start: start, Count: len(list)}
-		least, greatest, sum := math.Inf(1), math.Inf(-1), new(big.Float).SetPrec(500)
-		last := list[0]
-		for _, r := range list {
-			x := r.Value.Number
-			if r.Value.Flag {
-				x = 1
-			}
-			least, greatest = min(least, x), max(greatest, x)
-			sum.Add(sum, big.NewFloat(x))
-			if r.Time >= last.Time { // all is in seq order
-				last = r
-			}
+	slices.SortStableFunc(all, func(a, b fsm.Reading) int { return cmp.Compare(a.Time, b.Time) })
+	return all
+}
+
+// plainWindow is all that a window has.
+type plainWindow struct {
+	values   []fsm.Value
+	numbers  []float64
+	increase float64
+}
+
+// windowsOf does what the documentation says, one reading after the other.
+func windowsOf(series []fsm.Reading, q cluster.WindowQuery) map[int64]plainWindow {
+	allKinds := slices.Contains(q.Aggregates, cluster.Count) || slices.Contains(q.Aggregates, cluster.Last)
+	windows, before := map[int64]plainWindow{}, math.NaN()
+	for _, r := range series {
+		start := int64(math.Floor(float64(r.Time)/float64(q.Step))) * q.Step
+		w, x := windows[start], r.Value.Number
+		if r.Value.Flag {
+			x = 1
 		}
-		mean, _ := sum.Quo(sum, big.NewFloat(float64(len(list)))).Float64()
-		switch q.Aggregate {
-		case cluster.Avg:
-			w.Value = fsm.NumberValue(mean)
-		case cluster.Min:
-			w.Value = fsm.NumberValue(least)
-		case cluster.Max:
-			w.Value = fsm.NumberValue(greatest)
-		case cluster.Count:
-			w.Value = fsm.NumberValue(float64(len(list)))
-		case cluster.Last:
-			w.Value, w.Unit = last.Value, last.Unit
+		number := r.Value.Kind == fsm.Number || r.Value.Kind == fsm.Flag
+		if number {
+			if x >= before {
+				w.increase += x - before
+			} else if x < before {
+				w.increase += max(x, 0)
+			}
+			w.numbers, before = append(w.numbers, x), x
 		}
-		windows[start] = w
+		if q.From <= r.Time && r.Time < q.To && (number || allKinds) {
+			w.values = append(w.values, r.Value)
+			windows[start] = w
+		}
 	}
 	return windows
 }
 
-func sameWindow(a, b cluster.Window) bool {
-	near := math.Abs(a.Value.Number-b.Value.Number) <= 1e-15*math.Abs(b.Value.Number)+1e-18
-	a.Value.Number = b.Value.Number
-	return near && fmt.Sprint(a) == fmt.Sprint(b)
+func (w plainWindow) value(a cluster.Aggregate) fsm.Value {
+	all := map[cluster.Aggregate]fsm.Value{cluster.Count: fsm.NumberValue(float64(len(w.values))), cluster.Last: w.values[len(w.values)-1]}
+	if len(w.numbers) > 0 {
+		sum := new(big.Float).SetPrec(500)
+		for _, x := range w.numbers {
+			sum.Add(sum, big.NewFloat(x))
+		}
+		mean, _ := sum.Quo(sum, big.NewFloat(float64(len(w.numbers)))).Float64()
+		all[cluster.Avg], all[cluster.Increase] = fsm.NumberValue(mean), fsm.NumberValue(w.increase)
+		all[cluster.Min], all[cluster.Max] = fsm.NumberValue(slices.Min(w.numbers)), fsm.NumberValue(slices.Max(w.numbers))
+	}
+	return all[a]
+}
+
+func checkWindows(tb testing.TB, view *cluster.View, q cluster.WindowQuery, series []fsm.Reading) {
+	tb.Helper()
+	got, want := allWindows(tb, view, q), windowsOf(series, q)
+	if len(got) != len(want) || len(got) == 0 {
+		tb.Fatalf("%+v: %d windows, want %d", q, len(got), len(want))
+	}
+	for _, w := range got {
+		for _, a := range q.Aggregates {
+			if said := want[w.Start]; w.Count != len(said.values) || !sameValue(w.Value(a), said.value(a)) {
+				tb.Fatalf("%+v: %+v, want %s of %+v", q, w, cluster.Aggregates[a], said)
+			}
+		}
+	}
+}
+
+func checkChanges(tb testing.TB, view *cluster.View, q cluster.WindowQuery, series []fsm.Reading) {
+	tb.Helper()
+	curves, err := view.Curves(tb.Context(), []fsm.SeriesName{{Device: q.Device, Resource: q.Resource}}, q)
+	if err != nil {
+		tb.Fatal(err)
+	}
+	var got, want []string
+	for _, w := range curves[0].Windows {
+		got = append(got, fmt.Sprint(w.Start, w.Value(cluster.Last)))
+	}
+	for i, r := range series {
+		if r.Time < q.From {
+			want = []string{fmt.Sprint(q.From, r.Value)}
+		} else if r.Time < q.To && (i == 0 || !sameValue(r.Value, series[i-1].Value)) {
+			want = append(want, fmt.Sprint(r.Time, r.Value))
+		}
+	}
+	if !slices.Equal(got, want) {
+		tb.Fatalf("%+v: changes %v, want %v", q, got, want)
+	}
+}
+
+func sameValue(a, b fsm.Value) bool {
+	near := math.Abs(a.Number-b.Number) <= 1e-15*math.Abs(b.Number)+1e-18
+	a.Number = b.Number
+	return near && reflect.DeepEqual(a, b)
 }
 
 func TestTheMeanOfHugeNumbersIsFinite(t *testing.T) {
@@ -161,8 +218,8 @@ func TestTheMeanOfHugeNumbersIsFinite(t *testing.T) {
 			t.Fatal(err)
 		}
 		list := allWindows(t, view, cluster.WindowQuery{Device: "d", Resource: "r", To: 3, Step: cluster.MinStep, Limit: 1})
-		if want := math.MaxFloat64 / 3; math.Abs(list[0].Value.Number-want) > 1e-12*want {
-			t.Errorf("mean = %g, want %g", list[0].Value.Number, want)
+		if want := math.MaxFloat64 / 3; math.Abs(list[0].Value(cluster.Avg).Number-want) > 1e-12*want {
+			t.Errorf("mean = %g, want %g", list[0].Value(cluster.Avg).Number, want)
 		}
 	})
 }
@@ -188,8 +245,8 @@ func TestTheLastOfOneMomentIsTheOneThatEnteredLast(t *testing.T) {
 		}
 		site.Wait("the cut's file", func() bool { return len(m.Disk.Names("segments/readings/")) == 1 })
 		synctest.Wait() // until it is listed
-		list := allWindows(t, view, cluster.WindowQuery{Device: "d", Resource: "r", To: 1, Step: cluster.MinStep, Aggregate: cluster.Last, Limit: 1})
-		if len(list) != 1 || list[0].Value.Number != packs*records-1 || list[0].Count != packs*records {
+		list := allWindows(t, view, cluster.WindowQuery{Device: "d", Resource: "r", To: 1, Step: cluster.MinStep, Aggregates: []cluster.Aggregate{cluster.Last}, Limit: 1})
+		if len(list) != 1 || list[0].Value(cluster.Last).Number != packs*records-1 || list[0].Count != packs*records {
 			t.Errorf("windows %+v, want the last of %d", list, packs*records)
 		}
 	})

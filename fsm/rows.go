@@ -1,6 +1,9 @@
 package fsm
 
-import "math"
+import (
+	"math"
+	"strings"
+)
 
 // Names are the dictionaries that Rows refer to. They only grow, or others take
 // their place, so a copy of the slices stays valid while the state goes on.
@@ -11,6 +14,15 @@ type Names struct {
 
 // SeriesName is (device, resource).
 type SeriesName struct{ Device, Resource string }
+
+// ParseSeriesName reads DEVICE/RESOURCE. Only a device's name may have '/' in it.
+func ParseSeriesName(text string) (name SeriesName, ok bool) {
+	i := strings.LastIndexByte(text, '/')
+	if i < 0 {
+		return name, false
+	}
+	return SeriesName{Device: text[:i], Resource: text[i+1:]}, true
+}
 
 // Rows are readings in columns, in seq order: row i has seq First+i. Rows that
 // a State has handed out never change; a later append may extend the arrays

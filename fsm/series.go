@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"iter"
+	"slices"
 
 	"skerry/fsm/shared"
 )
@@ -66,6 +67,7 @@ type seriesTable struct {
 	newest  map[string]uint32 // the id of each device's newest series
 	units   []unit            // by unit id; unit 0 is none
 	unitIDs map[string]uint32
+	framed  []uint32 // the ids of the series that have or had a frame, ascending
 
 	// What follows is summed up over all series.
 
@@ -193,6 +195,11 @@ func (t *seriesTable) change(id uint32, change func(s *series)) {
 	t.count(s, -1)
 	change(s)
 	t.count(s, 1)
+	if s.frame != nil {
+		if i, listed := slices.BinarySearch(t.framed, id); !listed {
+			t.framed = slices.Insert(t.framed, i, id)
+		}
+	}
 }
 
 // count adds a series to the sums, or takes it out of them where n is -1.

@@ -149,6 +149,17 @@ func (s *State) LatestFrame(id uint32) (f Frame, ok bool) {
 	return Frame{}, false
 }
 
+// LatestFrames are the newest frames of all series that have one. It takes no time by how many
+// other series there are. The slice is the caller's.
+func (s *State) LatestFrames() (frames []Frame) {
+	for _, id := range s.series.framed {
+		if f, ok := s.LatestFrame(id); ok {
+			frames = append(frames, f)
+		}
+	}
+	return frames
+}
+
 // LastSeq is the last seq given in a stream, 0 for none.
 func (s *State) LastSeq(of Stream) Seq {
 	switch of {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"math"
 	"slices"
 	"sort"
 	"sync/atomic"
@@ -204,35 +203,6 @@ func (r *Replica) after(ctx context.Context, after fsm.Seq, limit int) ([]fsm.Re
 		take(rows, names, p.until)
 	}
 	take(&h.head, &h.names, h.head.Last())
-	return out, nil
-}
-
-// framesAfter lists up to limit frames with seq > after.
-func (r *Replica) framesAfter(ctx context.Context, after fsm.Seq, limit int) ([]fsm.Frame, error) {
-	h := r.History(fsm.Frames, after+1)
-	var out []fsm.Frame
-	after = max(after, h.kept-1)
-	take := func(frames []fsm.Frame, until fsm.Seq) {
-		for _, f := range frames {
-			if f.Seq > after && f.Seq <= until && len(out) < limit && !h.gone(fsm.Frames, f.Device, f.Seq) {
-				out = append(out, f)
-			}
-		}
-	}
-	for _, p := range h.closed {
-		if len(out) >= limit {
-			return out, nil
-		}
-		if err := ctx.Err(); err != nil {
-			return nil, err
-		}
-		frames, err := r.framesOf(ctx, p)
-		if err != nil {
-			return nil, fmt.Errorf("frames %d to %d: %w", p.cut.First, p.cut.Last, err)
-		}
-		take(frames, p.until)
-	}
-	take(h.Frames, math.MaxInt64)
 	return out, nil
 }
 

@@ -23,6 +23,8 @@ const (
 	// maxQueries bounds the pages that are looked for at once, and so their
 	// memory; more wait.
 	maxQueries = 8
+	// walkPage bounds the readings of a page where a series is read in order.
+	walkPage = 1 << 14
 )
 
 // Query asks for a series' readings with From <= time < To, by time, then seq.
@@ -155,16 +157,6 @@ func (n *nearest) narrow(from, to int64) (int64, int64) {
 	return from, min(to, last+1)
 }
 
-// startQuery waits for its turn among maxQueries; the caller calls end after.
-func (r *Replica) startQuery(ctx context.Context) (end func(), err error) {
-	select {
-	case r.queries <- struct{}{}:
-		return func() { <-r.queries }, nil
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	}
-}
-
 func checkLimit(limit int) error {
 	if limit < 1 || limit > MaxLimit {
 		return fmt.Errorf("limit %d is out of range: 1 to %d", limit, MaxLimit)
@@ -172,9 +164,39 @@ func checkLimit(limit int) error {
 	return nil
 }
 
+// Range answers a query. Errors: ErrMissing, ErrCursor, context errors.
+func (v *View) Range(ctx context.Context, q Query) (Page, error) {
+	s, err := v.r.readSeries(ctx)
+	if err != nil {
+		return Page{}, err
+	}
+	defer s.close()
+	return s.query(ctx, q)
+}
+
+// walk shows the readings of a query to visit, in order and page after page, until it returns false.
+// Pages grow from q.Limit to walkPage readings.
+func (s *seriesReader) walk(ctx context.Context, q Query, visit func(*fsm.Reading) bool) error {
+	for {
+		page, err := s.query(ctx, q)
+		if err != nil {
+			return err
+		}
+		for i := range page.Readings {
+			if !visit(&page.Readings[i]) {
+				return nil
+			}
+		}
+		if page.Next == "" {
+			return nil
+		}
+		q.Cursor, q.Limit = page.Next, min(8*q.Limit, walkPage)
+	}
+}
+
 // query answers q. It reads the parts that may hold the page and no others, and
 // holds about twice the page.
-func (r *Replica) query(ctx context.Context, q Query) (Page, error) {
+func (s *seriesReader) query(ctx context.Context, q Query) (Page, error) {
 	after, given, err := q.begin()
 	if err != nil {
 		return Page{}, err
@@ -188,19 +210,14 @@ func (r *Replica) query(ctx context.Context, q Query) (Page, error) {
 	} else if given {
 		from = max(from, after.time)
 	}
-	end, err := r.startQuery(ctx)
-	if err != nil {
-		return Page{}, err
-	}
-	defer end()
 	found := nearest{limit: q.Limit + 1, descending: q.Descending}
 	take := func(x fsm.Reading) bool {
 		return given && found.compare(positionOf(&x), after) <= 0 || found.add(x)
 	}
-	err = r.series(ctx, seriesAsk{
-		Ask:    segment.Ask{Device: q.Device, Resource: q.Resource, From: from, To: to, Descending: q.Descending, Whole: true},
-		narrow: found.narrow,
-		memory: func(rows *fsm.Rows, names *fsm.Names, i int) { take(rows.Reading(i, names)) },
+	err = s.read(ctx, seriesAsk{
+		Ask:     segment.Ask{Device: q.Device, Resource: q.Resource, From: from, To: to, Descending: q.Descending, Whole: true},
+		narrow:  found.narrow,
+		reading: func(x *fsm.Reading) { take(*x) },
 		run: func(run *segment.Run, _ fsm.Cut) bool {
 			for i := range run.Len() {
 				if q.Descending {

@@ -61,6 +61,8 @@ type Replica struct {
 	awaited        awaited
 	decoded        decodedCache
 	order          nameOrder
+	rhythms        rhythms       // since this node started
+	recalled       rhythms       // before that
 	queries        chan struct{} // holds one of each query that runs
 	scans          chan struct{} // holds one of each scan that holds a file's rows
 
@@ -273,6 +275,9 @@ func (r *Replica) WriteSegments(ctx context.Context) {
 
 // writeSegment writes the file of a cut, unless this node is not to hold it.
 func (r *Replica) writeSegment(ctx context.Context, c *fsm.Closed) error {
+	if c.Stream == fsm.Readings { // while they are in memory
+		r.rhythms.learn(&c.Rows, &c.Names, gentle.Begin(ctx, r.Behind))
+	}
 	r.mu.RLock()
 	unwanted := r.unwanted(c.Stream, c.Cut)
 	erasures, _ := r.state.Erasures()

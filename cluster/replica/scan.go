@@ -184,12 +184,16 @@ func (s *Scanner) mayHold(ctx context.Context, p part) (bool, error) {
 	if p.memory != nil || prefix == "" && s.q.From == math.MinInt64 && s.q.To == math.MaxInt64 {
 		return true, nil
 	}
-	span, err := s.r.spanOf(ctx, p.cut)
+	stats, err := s.r.statsOf(ctx, p.cut)
 	if err != nil {
 		return false, err
 	}
-	reaches := span.device.Max >= prefix && (span.device.Min <= prefix || strings.HasPrefix(span.device.Min, prefix))
-	return reaches && span.time.Min < s.q.To && s.q.From <= span.time.Max, nil
+	return mayHavePrefix(stats.Device, prefix) && stats.Time.Min < s.q.To && s.q.From <= stats.Time.Max, nil
+}
+
+// mayHavePrefix tells whether a name in a range may begin with prefix.
+func mayHavePrefix(names segment.NameRange, prefix string) bool {
+	return names.Max >= prefix && (names.Min <= prefix || strings.HasPrefix(names.Min, prefix))
 }
 
 // hold takes the rows of a closed part, and waits for its turn to hold those of

@@ -21,13 +21,22 @@ type Device struct {
 // notices: the state is held for a small part of it, and the caller's work on what
 // it is given counts as part of the list's. It does not rest once ctx is done.
 func (v *View) Devices(ctx context.Context) iter.Seq[Device] {
+	return v.DevicesAfter(ctx, "", func(string) bool { return true })
+}
+
+// DevicesAfter is Devices for the names after one that pick says yes to. pick is called while the
+// state is held, and must be quick.
+func (v *View) DevicesAfter(ctx context.Context, after string, pick func(device string) bool) iter.Seq[Device] {
 	return func(yield func(Device) bool) {
 		work := gentle.Begin(ctx, nil)
 		var last Device // more of its resources may follow
-		at, end := fsm.SeriesName{}, false
+		at, end := fsm.SeriesName{Device: after + "\x00"}, false
 		for !end {
 			var whole []Device
 			at, end = v.r.inOrder(at, func(id uint32, name fsm.SeriesName) bool {
+				if !pick(name.Device) {
+					return true
+				}
 				received, ok := heardOf(v.r.state, id)
 				if ok && name.Device != last.Name {
 					whole = append(whole, last)

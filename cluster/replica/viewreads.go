@@ -83,9 +83,6 @@ func (v *View) LastOf(device string) (seq fsm.Seq) {
 	return seq
 }
 
-// Range answers a query. Errors: ErrMissing, context errors, a bad cursor.
-func (v *View) Range(ctx context.Context, q Query) (Page, error) { return v.r.query(ctx, q) }
-
 // After returns up to limit readings with seq > after, in seq order. Errors:
 // ErrMissing, context errors.
 func (v *View) After(ctx context.Context, after fsm.Seq, limit int) ([]fsm.Reading, error) {
@@ -100,11 +97,6 @@ func (v *View) LatestFrame(device, resource string) (f fsm.Frame, ok bool) {
 		}
 	})
 	return f, ok
-}
-
-// FramesAfter returns up to limit frames with seq > after, in seq order.
-func (v *View) FramesAfter(ctx context.Context, after fsm.Seq, limit int) ([]fsm.Frame, error) {
-	return v.r.framesAfter(ctx, after, limit)
 }
 
 // JPEG returns the bytes of a frame, from a peer if need be. Errors: ErrMissing.

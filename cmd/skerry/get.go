@@ -36,7 +36,7 @@ func getCommand() *cli.Command {
 			&cli.IntFlag{Name: "limit", Usage: "print at most `N` readings (default: all)"},
 			&cli.StringFlag{Name: "order", Value: "asc", Usage: "asc, or desc for the newest first"},
 			&cli.StringFlag{Name: "step", Usage: "print one value for each window of this `DURATION`: 30s, 5m, 24h"},
-			&cli.StringFlag{Name: "agg", Value: "avg", Usage: "what it is of the readings in the window: min, max, avg, count or last"},
+			&cli.StringFlag{Name: "agg", Value: "avg", Usage: "what it is of the readings in the window: min, max, avg, count, last, or the increase of a counter"},
 			consistencyFlag(),
 		},
 		Action: get,
