@@ -48,6 +48,8 @@ type Config struct {
 	Strangers func() any
 	// Events are what this node saw happen, in any order. Optional.
 	Events func() []health.Event
+	// CoAPSPort is where this node takes devices with keys, for the page to say. Optional.
+	CoAPSPort int
 	// Hosts are further names or addresses under which the door may be asked, with
 	// or without a port. Where it is not nil, no others are taken than these, those
 	// of the loopback, and the address that a connection came to.

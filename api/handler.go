@@ -129,7 +129,7 @@ func (d *door) routes() map[string]methods {
 		"/healthz":                         {"GET": d.getHealth},
 		"/readyz":                          {"GET": d.getReady},
 		"/metrics":                         {"GET": d.getMetrics()},
-		"/{$}":                             {"GET": d.getPage, "POST": bare(d.postSession)},
+		"/{$}":                             {"GET": d.getPage, "POST": d.postSession},
 		"/console/{file}":                  {"GET": bare(d.getFile)},
 		"/logout":                          {"POST": bare(d.deleteSession)},
 		"/":                                {"GET": d.getNothing, "POST": d.getNothing, "PUT": d.getNothing, "DELETE": d.getNothing},

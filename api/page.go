@@ -13,20 +13,27 @@ import (
 
 // getPage answers with the site as people see it, or asks them to log in.
 func (d *door) getPage(w http.ResponseWriter, r *http.Request) error {
-	q := parseQuery(r, "find")
+	q := parseQuery(r, "find", "lang")
 	if err := q.err(); err != nil {
 		return err
 	}
-	if err := d.stillMay(r); err != nil {
-		if _, given := sessionOf(r); !given {
-			err = nil // he has not tried yet
+	role := fsm.Admin
+	if d.Secured {
+		who, err := d.asker(r)
+		if err != nil {
+			if _, given := sessionOf(r); !given {
+				err = nil // he has not tried yet
+			}
+			return d.askToLogIn(w, r, err)
 		}
-		return d.askToLogIn(w, err)
+		role = who.role
 	}
-	status := d.Site.Status()
+	in := languageOf(r)
+	site := d.overview(in)
 	now, _ := d.Site.Time()
 	page := console.Page{
-		Site: status.Site, Node: status.Node, Now: now, Verdict: d.Site.Verdict(), Find: q.values.Get("find"), Secured: d.Secured,
+		Language: in, Site: site.Site, Node: site.Node, Now: now, Verdict: site.Verdict, Find: q.values.Get("find"),
+		Overview: site, Secured: d.Secured, Role: role, CoAPSPort: d.CoAPSPort,
 	}
 	// A node that has nothing to answer from still says how the site is.
 	if view, err := d.Site.View(r.Context(), cluster.Local); err == nil {
@@ -56,9 +63,9 @@ func pageHeader(w http.ResponseWriter) {
 }
 
 // askToLogIn answers with the page for that, and why the last try failed; nil for the first.
-func (d *door) askToLogIn(w http.ResponseWriter, why error) error {
+func (d *door) askToLogIn(w http.ResponseWriter, r *http.Request, why error) error {
 	status := d.Site.Status()
-	login, code := console.Login{Site: status.Site, Node: status.Node}, http.StatusOK
+	login, code := console.Login{Language: languageOf(r), Site: status.Site, Node: status.Node}, http.StatusOK
 	if why != nil {
 		p := problemOf(why)
 		login.Problem, code = p.Detail, p.Status
@@ -102,33 +109,39 @@ func sessionOf(r *http.Request) (token string, given bool) {
 	return c.Value, true
 }
 
+// setSession sets a cookie that comes with a link from elsewhere too, as from another gateway or
+// from a chat. No GET changes anything.
 func setSession(w http.ResponseWriter, token string, lasts time.Duration) {
 	http.SetCookie(w, &http.Cookie{
-		Name: sessionCookie, Value: token, Path: "/", MaxAge: int(lasts.Seconds()), Secure: true, HttpOnly: true, SameSite: http.SameSiteStrictMode,
+		Name: sessionCookie, Value: token, Path: "/", MaxAge: int(lasts.Seconds()), Secure: true, HttpOnly: true, SameSite: http.SameSiteLaxMode,
 	})
 }
 
 // postSession logs a browser in: with a lasting token as it is, and with a typed one changed for
 // a lasting one of its own.
 func (d *door) postSession(w http.ResponseWriter, r *http.Request) error {
+	q := parseQuery(r, "find", "lang")
+	if err := q.err(); err != nil {
+		return err
+	}
 	if !d.Secured {
 		return errNotSecured()
 	}
 	r.Body = http.MaxBytesReader(w, r.Body, maxTokenBody)
 	given, err := pki.ParseToken(strings.TrimSpace(r.PostFormValue("token")))
 	if err != nil {
-		return d.askToLogIn(w, unauthorized("token", "%s: copy it again", err))
+		return d.askToLogIn(w, r, unauthorized("token", "%s: copy it again", err))
 	}
 	if !d.allows(given) {
 		own := pki.NewToken(given.Site)
 		cmd := fsm.UseTokenCommand{Hash: fsm.HashToken(given.Secret[:]), Name: strings.TrimSpace(r.PostFormValue("name")), Lasting: fsm.HashToken(own.Secret[:])}
 		if _, err := d.useToken(r, given, cmd); err != nil {
-			return d.askToLogIn(w, err)
+			return d.askToLogIn(w, r, err)
 		}
 		given = own
 	}
 	setSession(w, given.String(), sessionLasts)
-	http.Redirect(w, r, "/", http.StatusSeeOther)
+	http.Redirect(w, r, strings.TrimSuffix("/?"+q.values.Encode(), "?"), http.StatusSeeOther)
 	return nil
 }
 

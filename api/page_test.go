@@ -91,7 +91,7 @@ func TestABrowserLogsIn(t *testing.T) {
 			continue
 		}
 		cookie := res.Header.Get("Set-Cookie")
-		if res.StatusCode != http.StatusSeeOther || !strings.Contains(cookie, "; HttpOnly; Secure; SameSite=Strict") {
+		if res.StatusCode != http.StatusSeeOther || !strings.Contains(cookie, "; HttpOnly; Secure; SameSite=Lax") {
 			t.Fatalf("%s: %d, cookie %q: %s", c.name, res.StatusCode, cookie, res.body)
 		}
 		session, _, _ := strings.Cut(cookie, ";")

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"math"
 	"net/http"
 	"slices"
@@ -24,9 +25,9 @@ func (d *door) overview(in language.Language) Overview {
 	return Overview{Site: s.Site, Node: s.Node, Verdict: v, Gateways: v.Gateways, LastSeq: s.LastSeq, LastFrame: s.LastFrame}
 }
 
-// languageOf is the language that a request asks for.
+// languageOf is the language that a request asks for. Only the page has the parameter.
 func languageOf(r *http.Request) language.Language {
-	return language.Best(r.Header.Get("Accept-Language"))
+	return language.Best(cmp.Or(r.URL.Query().Get("lang"), r.Header.Get("Accept-Language")))
 }
 
 // getSite answers with the verdict, and with what each gateway says of itself.

@@ -3,78 +3,30 @@
 package e2e_test
 
 import (
-	"bufio"
-	"bytes"
-	"encoding/json"
-	"image"
-	"image/jpeg"
-	"net/http"
+	"context"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"syscall"
 	"testing"
 	"time"
 )
 
-// TestConsole has a browser look at the page of a site, while it is well and when a gateway is
-// killed.
+// TestConsole has a browser use the page of three secured gateways, which are killed meanwhile: see
+// console/look.js. E2E_KEEP keeps its pictures.
 func TestConsole(t *testing.T) {
-	s := startSite(t, 3)
-	fillConsole(t, s.nodes[0])
-	look := exec.CommandContext(t.Context(), program(t, "node"), "console/look.js", "http://"+s.nodes[0].http, filepath.Dir(s.bucket))
-	look.Env = append(os.Environ(), "NODE_PATH="+peer(t, "node/node_modules"), "CHROMIUM="+program(t, "chromium"))
-	var errs bytes.Buffer
-	look.Stderr = &errs
-	answer, err := look.StdinPipe()
-	if err != nil {
-		t.Fatal(err)
+	args := []string{"console/look.js", workDir(t)}
+	for _, a := range freeAddresses(t, 3) {
+		args = append(args, a.http, a.coap, a.cluster, a.gossip)
 	}
-	said, err := look.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := look.Start(); err != nil {
-		t.Fatal(err)
-	}
-	for lines := bufio.NewScanner(said); lines.Scan(); {
-		kill(s.nodes[2])
-		if _, err := answer.Write([]byte("done\n")); err != nil {
-			t.Error(err)
-		}
-	}
-	if err := look.Wait(); err != nil {
-		t.Errorf("%v: %s", err, errs.String())
-	}
-}
-
-// fillConsole posts ten minutes of readings, and a picture.
-func fillConsole(t *testing.T, n *node) {
-	t.Helper()
-	var pack []map[string]any
-	for ago := range 60 {
-		at := time.Now().Add(-10 * time.Duration(ago) * time.Second).Unix()
-		pack = append(pack, map[string]any{"n": "cold-room/temperature", "u": "Cel", "t": at, "v": -18 + ago%7})
-	}
-	pack = append(pack, map[string]any{"n": "pump-7/pressure", "u": "Pa", "v": 277_800})
-	body, err := json.Marshal(pack)
-	if err != nil {
-		t.Fatal(err)
-	}
-	res, err := http.Post("http://"+n.http+"/v1/readings", "application/senml+json", bytes.NewReader(body))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer res.Body.Close()
-	if res.StatusCode != http.StatusOK {
-		t.Fatalf("the readings are answered %s", res.Status)
-	}
-	var picture bytes.Buffer
-	if err := jpeg.Encode(&picture, image.NewGray(image.Rect(0, 0, 320, 240)), nil); err != nil {
-		t.Fatal(err)
-	}
-	path := filepath.Join(t.TempDir(), "gate.jpg")
-	if err := os.WriteFile(path, picture.Bytes(), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	n.command(nil, "post", "gate/picture", "--file", path, "--to", "coap://"+n.coap)
+	program(t, "coap-client-openssl")
+	ctx, cancel := context.WithTimeout(t.Context(), 8*time.Minute)
+	defer cancel()
+	look := exec.CommandContext(ctx, program(t, "node"), args...)
+	look.Cancel = func() error { return look.Process.Signal(syscall.SIGTERM) } // it ends what it has started
+	look.Env = append(os.Environ(), "NODE_PATH="+peer(t, "node/node_modules"), "CHROMIUM="+program(t, "chromium"),
+		"PATH="+filepath.Dir(binary(t))+":"+os.Getenv("PATH"))
+	said, err := look.CombinedOutput()
+	t.Logf("%s", said)
+	must(t, err)
 }

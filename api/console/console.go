@@ -8,6 +8,7 @@ import (
 	"embed"
 	"encoding/base64"
 	"encoding/hex"
+	"fmt"
 	"html/template"
 	"io"
 	"io/fs"
@@ -16,21 +17,41 @@ import (
 	"time"
 
 	"skerry/cluster/health"
+	"skerry/cluster/health/language"
 	"skerry/fsm"
 )
 
-// Rows is how many readings the page shows at once.
-const Rows = 200
+// Rows is how many readings the gateway writes into the page.
+const Rows = 50
 
 // Page is what the gateway writes of the page itself.
 type Page struct {
+	language.Language
 	Site, Node string
 	Now        time.Time
-	Verdict    health.Verdict
-	Find       string // words that the readings are found by
+	Verdict    health.Verdict // in that language
+	Find       string         // words that the readings are found by
 	Readings   []Reading
 	More       bool // there are more than these
-	Secured    bool // who reads it is logged in
+
+	Overview  any      // the answer of GET /v1/site, for encoding/json
+	Secured   bool     // who reads it is logged in
+	Role      fsm.Role // what he may do
+	CoAPSPort int      // where the node takes devices with keys, 0 for nowhere
+}
+
+// Given is what the page's scripts begin with, for encoding/json.
+func (p *Page) Given() any {
+	others := []map[string]string{}
+	for _, l := range language.All() {
+		if l.Tag != p.Tag {
+			others = append(others, map[string]string{"tag": l.Tag, "name": l.Name()})
+		}
+	}
+	return map[string]any{
+		"site": p.Overview, "now": float64(p.Now.UnixMilli()) / 1000, "secured": p.Secured, "role": p.Role.String(), "coaps": p.CoAPSPort,
+		"texts": p.Texts, "languages": others,
+	}
 }
 
 // Reading is a row of the page.
@@ -42,6 +63,7 @@ type Reading struct {
 
 // Login is the page for who is not logged in.
 type Login struct {
+	language.Language
 	Site, Node string
 	Problem    string // why the last try failed, "" for the first
 }
@@ -55,9 +77,9 @@ const modules = `{"imports":{"preact":"/console/preact.mjs","preact/hooks":"/con
 var templates = template.Must(template.New("").Funcs(template.FuncMap{
 	"modules": func() template.HTML { return `<script type="importmap">` + modules + `</script>` },
 	"scripts": scripts,
-	"age":     func(now, then time.Time) string { return health.Age(max(0, now.Sub(then).Seconds())).String() + " ago" },
+	"age":     func(now, then time.Time) language.Phrase { return health.Age(max(0, now.Sub(then).Seconds())) },
 	"unit":    func(unit string) string { return strings.NewReplacer("Cel", "°C", "%RH", "%").Replace(unit) },
-	"gb":      func(bytes int64) int64 { return bytes / 1e9 },
+	"gb":      func(bytes int64) string { return fmt.Sprintf("%.1f GB", float64(bytes)/1e9) },
 }).ParseFS(files, "*.html"))
 
 // scripts are the files that the page is made of in a browser: it loads them all at once.

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"net"
 	"strings"
 	"time"
 
@@ -78,6 +79,9 @@ func listenHTTP(s settings, p *parts) (err error) {
 			p.leave()
 			return nil
 		},
+	}
+	if dtls, _, _ := p.devices.DoorAddrs(); dtls != nil {
+		cfg.CoAPSPort = dtls.(*net.UDPAddr).Port
 	}
 	var proof *tls.Config
 	if s.dev { // nobody needs a token

@@ -1,93 +1,112 @@
 // The chart: some series by time, with the cameras' pictures on the same axis.
 import { createPortal } from 'preact'
-import { useEffect, useRef, useState } from 'preact/hooks'
-import { html } from './html.js'
-import { Marks, near, placeOf } from './marks.js'
+import { useRef, useState } from 'preact/hooks'
+import { nameOf, now, read } from './gateway.js'
+import { DeviceLink, html, Problem } from './html.js'
+import { Marks, near, placeOf, useFrames } from './marks.js'
 import { Picture } from './pictures.js'
+import { go, place, shortest } from './place.js'
 import { usePlot } from './plot.js'
-import { choose, latestOf, nameOf, now, useSite } from './site.js'
-import { load, loadFrames } from './windows.js'
-import { momentText, numberText, valueText } from './words.js'
+import { every, useLoaded } from './site.js'
+import { isDrawable, loadWindows, pointsOf } from './windows.js'
+import { durationText, momentText, numberText, say, valueText } from './words.js'
 
-const spans = [[900, '15 min'], [3600, '1 h'], [6 * 3600, '6 h'], [86400, '24 h'], [7 * 86400, '7 days']]
-const shortest = 10 // seconds
-const refresh = 5 // seconds at least until new values are asked for: these cost the gateway most
+const spans = [900, 3600, 86400, 7 * 86400, 365 * 86400] // seconds
+const mostWindows = 450
+const refresh = 6 // seconds at least until new windows are asked for
 
-export function Chart({ chosen, span, end, change }) {
-  const site = useSite()
-  useEffect(() => choose(chosen), [chosen.join('\n')])
-  const series = chosen.map(latestOf).filter(Boolean)
-  const data = useData(series, span, end)
-  const [pointer, setPointer] = useState(null) // { time, place }: seconds, and the place in the data
-  const [marked, setMarked] = useState(null) // a frame
-  const zoom = (from, to) => {
-    const length = Math.max(shortest, to - from)
-    change({ span: length, end: to >= now() / 1000 ? null : to })
-  }
-  const holder = useRef()
-  const plot = usePlot(holder, series, data, setPointer, zoom)
-  const frames = data.frames || site.frames
-  const frame = marked ?? (pointer && near(frames, pointer.time, (data.to - data.from) / 60))
-  return html`
-    <section class="card chart" aria-label="Chart">
-      <${Toolbar} span=${span} end=${end} change=${change} zoom=${zoom} />
-      <ul class="legend">${series.map((reading, i) => html`<${Label} key=${nameOf(reading)} reading=${reading} place=${i + 1}
-        value=${pointer && data.table[i + 1]?.[pointer.place]}
-        remove=${series.length > 1 && (() => change({ chosen: chosen.filter((name) => name !== nameOf(reading)) }))} />`)}
-        ${pointer && html`<li class="moment">${momentText(pointer.time * 1000)}</li>`}
-      </ul>
-      <div class="plot" ref=${holder} role="group" aria-label=${series.map((r) => `${nameOf(r)} is ${valueText(r)}`).join(', ')}></div>
-      ${plot && createPortal(html`
-        <${Marks} frames=${frames} from=${data.from} to=${data.to} places=${plot.over.clientWidth / 12} mark=${setMarked} />
-        ${frame && html`<${Picture} frame=${frame} place=${placeOf(frame, data.from, data.to)} />`}`, plot.over)}
-      ${data.empty && html`<p>No readings in this time.</p>`}
+// useShown is the names of the series in the chart. Until somebody chooses, it is the first of the
+// readings that a chart says something about.
+export function useShown(readings) {
+  const first = useRef()
+  const drawable = readings.filter(isDrawable)
+  first.current ??= drawable.find((r) => r.resource === 'temperature') ?? drawable.find((r) => r.unit) ?? drawable[0]
+  const { show } = place()
+  return show.length > 0 || !first.current ? show : [nameOf(first.current)]
+}
+
+// readings are the latest ones that the page has anyway.
+export function Chart({ names, readings }) {
+  const { span, end } = place()
+  const step = Math.ceil(span / mostWindows)
+  const pause = Math.max(refresh, step)
+  // Now and then all is asked for again: a device may have sent what it had buffered.
+  const [data, refusal] = useLoaded([names, span, end || every(20 * pause)], end || every(pause), (known) => load(names, readings, { span, end, step }, known))
+  const frames = useFrames({ span, end })
+  const zoom = (from, to) => go({ show: names, span: Math.round(Math.max(shortest, to - from)), end: to >= now() - 1 ? 0 : Math.round(to) })
+  return names.length > 0 && html`
+    <section class="card chart" aria-label=${say('Chart')}>
+      <${Toolbar} span=${span} end=${end} zoom=${zoom} />
+      <${Problem} error=${refusal} />
+      ${data?.lines.length > 0 && html`<${Lines} data=${data} frames=${frames} readings=${readings} zoom=${zoom} />`}
+      ${data?.names.length > 0 && data.lines.every((line) => line.points.length === 0) && html`<p class="empty">${say('No readings in this time.')}</p>`}
     </section>`
 }
 
-function Toolbar({ span, end, change, zoom }) {
-  const to = end ?? now() / 1000
-  const button = (label, name, from, until) => html`<button aria-label=${name} title=${name} onClick=${() => zoom(from, until)}>${label}</button>`
+// load is { lines: [{ reading, points }], from, to }. Of what is known only the last windows are
+// asked for again.
+async function load(names, readings, { span, end, step }, known) {
+  const lacking = names.filter((name) => !readings.some((r) => nameOf(r) === name))
+  const all = lacking.length > 0 ? [...readings, ...(await read('/v1/latest', { series: lacking })).readings] : readings
+  const series = names.flatMap((name) => all.find((r) => nameOf(r) === name) ?? []).filter(isDrawable)
+  const to = end || now()
+  const kept = series.map((r) => known?.lines.find((line) => nameOf(line.reading) === nameOf(r))?.points ?? [])
+  const from = Math.max(Math.floor((to - span) / step) * step, Math.min(...kept.map((points) => points.at(-1)?.[0] ?? 0)))
+  const windows = await loadWindows(series, { from, to, step, agg: series.some((r) => r.flag !== undefined) ? 'avg,min,max,last' : 'avg,min,max' })
+  const lines = series.map((reading, i) => ({
+    reading,
+    points: [...kept[i].filter(([time]) => time >= to - span - step && time < from), ...pointsOf(reading, windows.get(nameOf(reading)))],
+  }))
+  // A young series takes the whole width.
+  const first = Math.min(...lines.map(({ points }) => points[0]?.[0] ?? Infinity))
+  return { names, lines, to, from: end || first === Infinity ? to - span : Math.max(to - span, Math.min(first, to - shortest)) }
+}
+
+function Toolbar({ span, end, zoom }) {
+  const move = (label, name, from, to) => html`
+    <button aria-label=${name} title=${name} onClick=${() => zoom((end || now()) + from * span, (end || now()) + to * span)}>${label}</button>`
   return html`
     <div class="toolbar">
-      <div role="group" aria-label="Move">
-        ${button('‹', 'earlier', to - 1.5 * span, to - span / 2)}
-        ${button('›', 'later', to - span / 2, to + span / 2)}
-        ${button('+', 'closer', to - 0.75 * span, to - 0.25 * span)}
-        ${button('−', 'farther', to - 1.5 * span, to + span / 2)}
+      <div>
+        ${move('‹', say('earlier'), -1.5, -0.5)}${move('›', say('later'), -0.5, 0.5)}
+        ${end ? move('+', say('zoom in'), -0.75, -0.25) : move('+', say('zoom in'), -0.5, 0)}${move('−', say('zoom out'), -1.5, 0.5)}
       </div>
-      <div role="group" aria-label="The last">
-        ${spans.map(([length, name]) => html`
-          <button aria-pressed=${!end && span === length} onClick=${() => change({ span: length, end: null })}>${name}</button>`)}
+      <div>${spans.map((length) => html`
+        <button aria-pressed=${!end && span === length} onClick=${() => zoom(now() - length, now())}>${durationText(length)}</button>`)}
       </div>
     </div>`
 }
 
-function Label({ reading, place, value, remove }) {
+function Lines({ data, frames, readings, zoom }) {
+  const { names, lines, from, to } = data
+  const [pointer, setPointer] = useState(null) // its time
+  const [marked, setMarked] = useState(null) // a frame
+  const holder = useRef()
+  const plot = usePlot(holder, data, setPointer, zoom)
+  const frame = (pointer && near(frames, pointer, (to - from) / 40)) || marked
   return html`
-    <li class="series-${place}">
-      <b>${value == null ? valueText(reading) : numberText(value, reading.unit)}</b> ${reading.device} ${reading.resource}
-      ${remove && html`<button aria-label="Take ${nameOf(reading)} out of the chart" onClick=${remove}>×</button>`}
-    </li>`
+    <ul class="legend">${lines.map(({ reading, points }, i) => html`
+      <${Label} key=${nameOf(reading)} reading=${readings.find((r) => nameOf(r) === nameOf(reading)) ?? reading}
+        points=${points} pointer=${pointer} colour=${i + 1} others=${names.filter((name) => name !== nameOf(reading))} />`)}
+    </ul>
+    <div class="plot" ref=${holder}></div>
+    ${plot && createPortal(html`
+      <${Marks} frames=${frames} from=${from} to=${to} mark=${setMarked} />
+      ${frame && html`<${Picture} frame=${frame} place=${placeOf(frame, from, to)} />`}`, plot.over)}
+    <p class="hint">${frames.length > 0 && html`<i></i>${say('A camera saw motion: point at a mark for the picture.')} `}${say('Drag or pinch to zoom.')}</p>`
 }
 
-// useData loads what the chart shows, and again when there may be a new window.
-function useData(series, span, end) {
-  const [data, setData] = useState({ table: [[]], from: now() / 1000 - span, to: now() / 1000 })
-  const names = series.map(nameOf).join('\n')
-  const step = Math.max(1, Math.ceil(span / 450))
-  const turn = end ? 0 : Math.floor(now() / 1000 / Math.max(refresh, step))
-  useEffect(() => {
-    let wanted = true
-    const to = end ?? now() / 1000
-    // Of now the page has the frames.
-    const loaded = [load(series, to - span, to, step), end && loadFrames(to - span, to)]
-    Promise.all(loaded).then(([table, frames]) => {
-      if (!wanted) return
-      // A young series takes the whole width.
-      const from = end ? to - span : Math.max(to - span, Math.min(table[0][0] ?? 0, to - shortest))
-      setData({ table, frames, from, to, empty: table[0].length === 0 })
-    }, () => {}) // the page says when the gateway is gone
-    return () => { wanted = false }
-  }, [names, span, end, turn])
-  return data
+// Label says a line's latest value, or the one at the pointer.
+function Label({ reading, points, pointer, colour, others }) {
+  const isNumber = reading.flag === undefined
+  const point = pointer && points.findLast(([time]) => time <= pointer)
+  const extreme = (pick, column) => numberText(pick(...points.map((p) => p[column])), reading.unit)
+  const range = isNumber && points.length > 0 && say('lowest {0}, highest {1}', extreme(Math.min, 2), extreme(Math.max, 3))
+  return html`
+    <li class="series-${colour}">
+      <strong>${valueText(point ? { unit: reading.unit, [isNumber ? 'value' : 'flag']: point[1] } : reading)}</strong>
+      <${DeviceLink} device=${reading.device} /> ${reading.resource}
+      ${others.length > 0 && html`<button aria-label=${say('Take {0} out of the chart', nameOf(reading))} onClick=${() => go({ show: others })}>×</button>`}
+      <small>${point ? momentText(point[0]) : range}</small>
+    </li>`
 }

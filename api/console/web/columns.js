@@ -1,74 +1,59 @@
 // The way of readings: from the devices to the gateways to the cloud.
+import { Attention, useAttention } from './devices.js'
 import { html } from './html.js'
-import { now } from './site.js'
-import { ageText, bytesText, countText, durationText } from './words.js'
+import { leader, site } from './site.js'
+import { durationText, numberText, say } from './words.js'
 
-export function Columns({ status, clocks }) {
+const mostLooks = 2 // devices that are named
+const inStep = 1000 // entries: the gateways do not answer at the same moment
+
+export function Columns() {
   return html`
-    <section class="columns" aria-label="The way of the readings">
-      <${Devices} status=${status} clocks=${clocks} />
-      <${Gateways} gateways=${status.gateways} />
-      <${Cloud} cloud=${status.cloud} leader=${leaderOf(status)} />
-    </section>`
-}
-
-function leaderOf({ gateways }) {
-  return gateways.find((g) => g.role === 'leader' && g.report)
-}
-
-function Devices({ status, clocks }) {
-  const leader = leaderOf(status)
-  return html`
-    <div class="card devices">
-      <h2>Devices <span>send</span></h2>
-      <p class="figure">${leader ? rateText(leader.report.readings_per_second) : 0} readings/s</p>
-      <p>in ${status.names.series.used.toLocaleString()} series</p>
-      ${[...clocks].slice(0, 3).map(([device, ahead]) => html`
-        <p class="look">${device}: clock ${durationText(Math.abs(ahead))} ${ahead > 0 ? 'ahead' : 'behind'}</p>`)}
-      ${clocks.size > 3 && html`<p>and ${clocks.size - 3} more with a wrong clock</p>`}
+    <div class="columns">
+      <section class="card"><h2>${say('Devices send')}</h2><${Devices} /></section>
+      <section class="card gateways"><h2>${say('Gateways keep')}</h2><ul>${site.gateways.map((g) => html`<${Gateway} key=${g.id} ...${g} />`)}</ul></section>
+      <section class="card"><h2>${say('The cloud gets')}</h2><${Cloud} /></section>
     </div>`
 }
 
-function rateText(rate) {
-  return rate.toLocaleString([], { maximumFractionDigits: rate < 10 ? 1 : 0 })
+function Devices() {
+  const look = useAttention(mostLooks)
+  const rate = leader()?.report.readings_per_second ?? 0
+  return html`
+    <p class="figure">${site.verdict.level === 'down' ? say('nothing is taken') : say('{0} readings/s', numberText(rate, '', 2))}</p>
+    ${look && html`
+      <p>${look.devices === 1 ? say('from 1 device') : say('from {0} devices', numberText(look.devices))}</p>
+      <${Attention} ...${look} />`}`
 }
 
-function Gateways({ gateways }) {
-  return html`
-    <div class="card gateways">
-      <h2>Gateways <span>keep</span></h2>
-      <ul>${gateways.map((g) => html`<${Gateway} key=${g.id} ...${g} />`)}</ul>
-    </div>`
+export function stateText({ role, health, behind_entries: behind }) {
+  if (health !== 'ok') return say(health)
+  if (!leader()) return say('waits')
+  if (behind > inStep) return say('{0} entries behind', numberText(behind))
+  return role === 'leader' ? say('leads') : say('up to date')
 }
 
-function Gateway({ name, role, health, report }) {
-  const well = health === 'ok'
-  const state = well ? (role === 'leader' ? 'leads' : 'in step') : health
+function Gateway(gateway) {
+  const { name, health, report } = gateway
   return html`
-    <li class=${report ? (well ? '' : 'harmed') : 'silent'}>
-      <b>${name}</b> <span>${state}</span>
+    <li class=${report ? (health === 'ok' ? '' : 'harmed') : 'silent'}>
+      <b>${name}</b> <span>${stateText(gateway)}</span>
       ${report && html`
-        <meter value=${report.disk.total - report.disk.free} max=${report.disk.total} aria-label="disk in use"></meter>
-        <small>${bytesText(report.disk.free)} free</small>
-        <small>clock ${report.clock === 'ok' ? 'right' : report.clock}</small>`}
+        <meter value=${report.disk.total - report.disk.free} max=${report.disk.total} aria-label=${say('disk in use')}></meter>
+        <small>${say('{0} free', numberText(report.disk.free, 'B', 2))}</small>
+        <small>${{ ok: say('clock right'), unknown: say('no time') }[report.clock] ?? say('clock wrong')}</small>`}
     </li>`
 }
 
-function Cloud({ cloud, leader }) {
-  const bucket = leader?.report.parts?.bucket
-  const readings = cloud?.tables?.find((t) => t.table === 'readings')
-  const stuck = !leader || bucket?.failure
+function Cloud() {
+  const shipper = leader()?.report.parts?.bucket
+  const bucket = shipper ?? site.gateways.find((g) => g.report?.parts?.bucket)?.report.parts.bucket
+  if (!bucket) return html`<p class="figure">${say('nothing')}</p><p>${say('No bucket is set: start the gateways with --cloud.')}</p>`
+  const { backlog_readings: backlog, behind_seconds: behind, due_seconds: due } = bucket
+  const ships = shipper && !shipper.failure
+  const late = due === 0 && behind > 1800
   return html`
-    <div class="card cloud">
-      <h2>Cloud <span>gets</span></h2>
-      <p class="figure">${stuck ? 'nothing now' : bucket ? behindText(bucket.behind_seconds) : 'nothing'}</p>
-      ${!readings && html`<p>no bucket is set</p>`}
-      ${readings && html`
-        <p>${readings.backlog_rows > 0 ? `${countText(readings.backlog_rows, 'reading')} for the next delivery` : 'nothing waits'}</p>
-        ${readings.last_commit && html`<p>last delivery ${ageText((now() - Date.parse(readings.last_commit)) / 1000)}</p>`}`}
-    </div>`
-}
-
-function behindText(seconds) {
-  return seconds < 1800 ? 'all readings' : durationText(seconds) + ' behind'
+    <p class="figure">${!ships ? say('nothing now') : late ? say('{0} behind', durationText(behind)) : say('every reading')}</p>
+    <p>${backlog > 0 ? say('{0} still to go, the oldest {1} old', numberText(backlog), durationText(behind)) : say('nothing waits')}</p>
+    ${ships && backlog > 0 && html`<p>${due >= 1 ? say('next delivery in {0}', durationText(due)) : say('a delivery is under way')}</p>`}`
 }

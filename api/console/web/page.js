@@ -1,99 +1,83 @@
-// The page: how the site is, what goes through it, one chart, and the latest readings.
+// The page: how the site is, and below that one view of it.
 import { render } from 'preact'
-import { useEffect, useState } from 'preact/hooks'
-import { Chart } from './chart.js'
-import { Columns } from './columns.js'
+import { Dialog } from './action.js'
+import { Device } from './device.js'
+import { Devices } from './devices.js'
+import { Events } from './events.js'
+import { given, secondsOf } from './gateway.js'
 import { html } from './html.js'
-import { Cameras } from './pictures.js'
-import { Readings } from './readings.js'
-import { look, nameOf, now, site, useSite, watch } from './site.js'
-import { clockText } from './words.js'
+import { Overview } from './overview.js'
+import { link, place } from './place.js'
+import { Settings } from './settings.js'
+import { leader, site, watch } from './site.js'
+import { Tasks } from './tasks.js'
+import { momentText, say } from './words.js'
 
-const root = document.getElementById('page')
-const { node, secured } = root.dataset
-
-// What the chart shows stands in the URL: series by name, span seconds up to end, which is null
-// where the chart follows the time.
-function fromURL() {
-  const hash = new URLSearchParams(location.hash.slice(1))
-  return { chosen: hash.getAll('show'), span: Number(hash.get('span')) || 900, end: Number(hash.get('end')) || null }
-}
-
-function toURL({ chosen, span, end }) {
-  const hash = new URLSearchParams(chosen.map((name) => ['show', name]))
-  hash.set('span', Math.round(span))
-  if (end) hash.set('end', Math.round(end))
-  history.replaceState(null, '', '#' + hash)
-}
-
-// firstChoice is a reading that a chart says something about.
-function firstChoice(readings) {
-  const reading = readings.find((r) => r.resource === 'temperature') ?? readings.find((r) => r.unit && r.value !== undefined)
-  return reading ? [nameOf(reading)] : []
-}
+const views = [
+  ['', say('Overview'), Overview],
+  ['devices', say('Devices'), Devices],
+  ['tasks', say('Tasks'), Tasks],
+  ['events', say('Events'), Events],
+  ['settings', say('Settings'), Settings],
+]
 
 function Page() {
-  const { status, readings, clocks, lostSince } = useSite()
-  const [view, setView] = useState(fromURL)
-  useEffect(() => {
-    const follow = () => setView(fromURL())
-    addEventListener('hashchange', follow)
-    return () => removeEventListener('hashchange', follow)
-  }, [])
-  const change = (part) => {
-    const next = { ...shown, ...part }
-    toURL(next)
-    setView(next)
-  }
-  const shown = view.chosen.length ? view : { ...view, chosen: firstChoice(readings) }
-  const { verdict } = status
-  document.title = lostSince ? `${node} does not answer` : verdict.headline
+  const { view, device } = place()
+  const [current, , View] = device ? ['devices', '', Device] : views.find(([name]) => name === view) ?? views[0]
+  document.title = site.lost ? say('{0} does not answer', site.node) : site.verdict.headline
   return html`
     <header>
-      <img src="/console/icon.svg" alt="" width="28" height="28" /><strong>${status.site}</strong>
-      <span>seen from ${node}, <time>${clockText(now())}</time></span>
-      ${secured === 'true' && html`<form method="post" action="/logout"><button>Log out</button></form>`}
+      <img src="/console/icon.svg" alt="" width="28" height="28" /><strong>${site.site}</strong>
+      <nav>${views.map(([name, label]) => html`<a href=${link({ view: name })} aria-current=${name === current && 'page'}>${label}</a>`)}</nav>
+      <span>${say('seen from {0} at {1}', site.node, momentText(site.at))}</span>
+      ${given.languages.map(({ tag, name }) => html`<a href="?lang=${tag}${location.hash}" lang=${tag}>${name}</a>`)}
+      ${given.secured && html`<form method="post" action="/logout"><button>${say('Log out')}</button></form>`}
     </header>
-    <main class=${lostSince ? 'stale' : ''}>
-      ${lostSince ? html`<${Lost} since=${lostSince} gateways=${status.gateways} />` : html`<${Verdict} ...${verdict} />`}
-      <${Columns} status=${status} clocks=${clocks} />
-      <div class="wide">
-        ${shown.chosen.length > 0 && html`<${Chart} ...${shown} change=${change} />`}
-        <${Readings} chosen=${shown.chosen} choose=${(chosen) => change({ chosen })} />
-      </div>
-      <${Cameras} />
-    </main>`
+    <main class=${site.lost ? 'stale' : ''}>
+      <section class="verdict ${site.lost ? 'lost' : site.verdict.level}" role="status">
+        ${site.lost ? html`<${Lost} />` : html`<${Verdict} ...${site.verdict} />`}
+      </section>
+      <${View} key=${device} device=${device} />
+    </main>
+    <${Dialog} />`
 }
 
-function Verdict({ level: state, headline, detail, do: what, reasons: troubles }) {
+function Verdict({ headline, detail, do: what, reasons: [worst, ...others] }) {
+  const since = (reason) => html`<small>${say('since {0}', momentText(secondsOf(reason.since)))}</small>`
   return html`
-    <section class="verdict ${state}" role="status">
-      <h1>${headline}</h1>
-      <p>${detail}</p>
-      ${what && html`<p class="do">${what}</p>`}
-      ${troubles.slice(1).map((t) => html`<p><b>${t.text}.</b> ${t.detail} ${t.do}</p>`)}
-    </section>`
+    <h1>${headline}</h1>
+    <p>${detail} ${worst && since(worst)}</p>
+    ${what && html`<p class="do">${what}</p>`}
+    ${others.map((r) => html`<details key=${r.code + r.node + r.device}><summary>${r.text} ${since(r)}</summary>${r.detail} ${r.do}</details>`)}
+    ${!leader() && html`<p>${say('Below is what {0} had when it last heard from a leader.', site.node)} <${Others} /></p>`}`
 }
 
-// Lost says where to look when the gateway that served the page is gone.
-function Lost({ since, gateways }) {
-  const others = gateways.filter((g) => g.name !== node && g.http)
-  const link = (g) => html`<a href="${location.protocol}//${g.http}/${location.search}${location.hash}">${g.name}</a> `
+function Lost() {
   return html`
-    <section class="verdict down" role="alert">
-      <h1>${node} does not answer</h1>
-      <p>What you see is from ${clockText(since)}. ${others.length > 0 && html`Ask another gateway: ${others.map(link)}`}</p>
-    </section>`
+    <h1>${say('{0} does not answer', site.node)}</h1>
+    <p>${say('This page came from there. What you see is from {0}; the site may well go on.', momentText(site.at))}</p>
+    <p><${Others} /></p>`
 }
 
-// Until the first answer the page stays as the gateway wrote it.
-while (!site.status) {
-  try {
-    await look()
-  } catch {
-    await new Promise((resolve) => setTimeout(resolve, 1000))
-  }
+// Others links to the same place at the other gateways.
+function Others() {
+  const others = site.gateways.filter((g) => g.name !== site.node && g.http)
+  return others.length > 0 && html`
+    ${say('Ask another gateway:')}
+    ${others.map((g) => html`<a class="button" href="${location.protocol}//${g.http}/${location.search}${location.hash}">${g.name}</a>`)}`
 }
-root.replaceChildren()
-render(html`<${Page} />`, root)
-watch()
+
+const root = document.getElementById('page')
+let shown = '' // view and device
+
+function draw() {
+  const { view, device } = place()
+  render(html`<${Page} />`, root)
+  if (shown !== view + device) scrollTo(0, 0)
+  shown = view + device
+}
+
+root.replaceChildren() // what the gateway wrote for browsers without JavaScript
+draw()
+addEventListener('hashchange', draw)
+watch(draw)

@@ -1,84 +1,93 @@
-// uPlot in the page: it draws a table of values, and says where the pointer is and what is zoomed to.
-import { useEffect, useRef, useState } from 'preact/hooks'
+// uPlot in the page: it draws lines, and says where the pointer is and what is zoomed to.
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { nameOf } from './gateway.js'
 import { pinch } from './pinch.js'
-import { nameOf } from './site.js'
-import { numberText } from './words.js'
+import { columnsOf } from './windows.js'
+import { clockText, dayText, numberText } from './words.js'
 
-const height = 300 // pixels
+const height = 280 // pixels
 const dark = matchMedia('(prefers-color-scheme: dark)')
 
 // usePlot keeps a uPlot in an element. It is made anew for other series, and for other colours.
-export function usePlot(holder, series, data, setPointer, zoom) {
+export function usePlot(holder, data, setPointer, zoom) {
   const [plot, setPlot] = useState(null)
   const [isDark, setDark] = useState(dark.matches)
-  const shown = useRef()
+  const shown = useRef({}).current // what the plot's callbacks need
   const pinched = useRef(null)
-  shown.current = { data, zoom }
+  Object.assign(shown, { data, zoom, setPointer })
+  const series = data.lines.map((line) => line.reading)
   useEffect(() => {
     const follow = () => setDark(dark.matches)
     dark.addEventListener('change', follow)
     return () => dark.removeEventListener('change', follow)
   }, [])
-  useEffect(() => {
-    const made = new uPlot(options(series, holder.current, shown, pinched, setPointer), [[], ...series.map(() => [])], holder.current)
-    pinch(made, pinched, (from, to) => shown.current.zoom(from, to))
-    const sizes = new ResizeObserver(() => made.setSize({ width: holder.current.clientWidth, height }))
-    sizes.observe(holder.current)
+  useLayoutEffect(() => {
+    const element = holder.current
+    const made = (shown.plot = new uPlot(options(series, element, shown, pinched), null, element))
+    pinch(made, pinched, (from, to) => shown.zoom(from, to))
+    const sizes = new ResizeObserver(() => made.width === element.clientWidth || made.setSize({ width: element.clientWidth, height }))
+    sizes.observe(element)
     setPlot(made)
     return () => {
       sizes.disconnect()
       made.destroy()
     }
-  }, [series.map((r) => nameOf(r) + r.unit).join('\n'), isDark])
-  useEffect(() => {
-    if (plot && data.table.length === plot.series.length) plot.setData(data.table)
-  }, [plot, data])
+  }, [series.map((r) => nameOf(r) + scaleOf(r)).join('\n'), isDark])
+  useLayoutEffect(() => {
+    shown.plot.setData(uPlot.join(data.lines.map(({ reading, points }) => columnsOf(reading, points, data.to))))
+  }, [data, isDark])
   return plot
 }
 
-function options(series, holder, shown, pinched, setPointer) {
+function scaleOf({ flag, unit = '' }) {
+  return flag === undefined ? 'in ' + unit : 'flag'
+}
+
+// Each series is three of uPlot's: its line, and the lowest and highest values with a band between
+// them, so that a short peak is seen in a long time too.
+function options(series, holder, shown, pinched) {
   const style = getComputedStyle(holder)
   const colour = (name) => style.getPropertyValue(name).trim()
-  const units = [...new Set(series.map((r) => r.unit ?? ''))]
+  const units = [...new Set(series.filter((r) => r.flag === undefined).map((r) => r.unit ?? ''))]
   const axis = { stroke: colour('--dim'), font: '12px system-ui', ticks: { show: false }, grid: { stroke: colour('--line'), width: 1 } }
   return {
     width: holder.clientWidth,
     height,
     legend: { show: false },
-    cursor: { y: false, drag: { x: true, y: false, setScale: false }, points: { size: 8 } },
-    scales: {
-      x: { range: () => pinched.current ?? [shown.current.data.from, shown.current.data.to] },
-      ...Object.fromEntries(units.map((unit) => ['in ' + unit, {}])),
-    },
+    cursor: { y: false, drag: { x: true, y: false, setScale: false }, points: { show: false } },
+    scales: { x: { range: () => pinched.current ?? [shown.data.from, shown.data.to] }, flag: { range: [-0.3, 5] } },
     axes: [
-      { ...axis, grid: { show: false }, space: 80, values: timeFormats },
+      { ...axis, grid: { show: false }, space: 90, gap: 14, size: 50, values: timeTexts },
       // There is room for the units of two axes.
       ...units.slice(0, 2).map((unit, i) => ({
-        ...axis, scale: 'in ' + unit, side: i ? 1 : 3, size: 66, grid: i ? { show: false } : axis.grid,
-        values: (_, values) => values.map((value) => numberText(value, unit)),
+        ...axis, scale: 'in ' + unit, side: i ? 1 : 3, grid: i ? { show: false } : axis.grid,
+        size: (_, texts) => 12 + 7 * Math.max(4, ...(texts ?? []).map((text) => text.length)),
+        values: (_, values) => values.map((value) => numberText(value, unit, 8)),
       })),
     ],
-    series: [
-      {},
-      ...series.map((r, i) => ({ scale: 'in ' + (r.unit ?? ''), stroke: colour(`--series-${i + 1}`), width: 2, points: { show: false } })),
-    ],
+    series: [{}, ...series.flatMap((reading, i) => {
+      const stroke = colour(`--series-${i + 1}`)
+      const both = { scale: scaleOf(reading), ...(reading.flag !== undefined && { paths: uPlot.paths.stepped({ align: 1 }) }) }
+      const edge = { ...both, stroke: 'transparent', points: { show: false } }
+      return [{ ...both, stroke, width: 2, points: { space: 30, size: 5, fill: stroke } }, edge, { ...edge }]
+    })],
+    bands: series.map((_, i) => ({ series: [3 * i + 3, 3 * i + 2], fill: colour(`--series-${i + 1}`) + '33' })),
     hooks: {
-      setCursor: [({ cursor, posToVal }) => setPointer(cursor.left >= 0 ? { time: posToVal(cursor.left, 'x'), place: cursor.idx } : null)],
+      // Benchmarks and tests wait for this mark.
+      draw: [() => performance.clearMarks('chart'), () => performance.mark('chart')],
+      setCursor: [({ cursor, posToVal }) => shown.setPointer(cursor.left >= 0 ? posToVal(cursor.left, 'x') : null)],
       setSelect: [(plot) => {
         const { left, width } = plot.select
         if (width < 5) return
         plot.setSelect({ left: 0, width: 0 }, false)
-        shown.current.zoom(plot.posToVal(left, 'x'), plot.posToVal(left + width, 'x'))
+        shown.zoom(plot.posToVal(left, 'x'), plot.posToVal(left + width, 'x'))
       }],
     },
   }
 }
 
-// By the distance of the ticks in seconds: the text, and what goes with the first of a year, month
-// and day.
-const timeFormats = [
-  [28 * 86400, '{MMM} {YYYY}', null, null, null, null, null, null, 1],
-  [86400, '{D} {MMM}', null, null, null, null, null, null, 1],
-  [60, '{HH}:{mm}', '\n{D} {MMM}', null, '\n{D} {MMM}', null, null, null, 1],
-  [0.001, '{HH}:{mm}:{ss}', '\n{D} {MMM}', null, '\n{D} {MMM}', null, null, null, 1],
-]
+// timeTexts label the time axis. The first tick of a day has its date.
+function timeTexts(_plot, times, _axis, _space, apart) {
+  const days = times.map(dayText)
+  return apart >= 86400 ? days : times.map((time, i) => clockText(time, apart < 60) + (days[i] === days[i - 1] ? '' : '\n' + days[i]))
+}

@@ -1,35 +1,36 @@
-// What the chart draws.
-import { ask, nameOf, pathOf, site } from './site.js'
+// Series in windows of time, as lines are drawn of them.
+import { hasClock, nameOf, read } from './gateway.js'
 
-const most = 1000 // windows of a series, and frames
-const late = 60 // seconds that a frame may take until the site has it
-
-// load is a table for uPlot: times in seconds, then the means of each series in windows of step
-// seconds.
-export async function load(series, from, to, step) {
-  if (series.length === 0) return [[]]
-  return uPlot.join(await Promise.all(series.map((reading) => columnsOf(reading, from, to, step))))
+export function isDrawable(reading) {
+  return reading.value !== undefined || reading.flag !== undefined
 }
 
-// loadFrames are the cameras' frames of a time.
-export async function loadFrames(from, to) {
-  return (await ask(`/v1/frames?consistency=local&limit=${most}&from=${from}&to=${to + late}`)).frames
-}
-
-async function columnsOf(reading, from, to, step) {
-  // A device whose clock is wrong is shown by the site's time.
-  const ahead = Math.round((site.clocks.get(reading.device) ?? 0) / step) * step
-  const { windows } = await ask(`/v1/readings/${pathOf(nameOf(reading))}?consistency=local&limit=${most}&step=${step}&from=${from + ahead}&to=${to + ahead}`)
-  const times = []
-  const values = []
-  for (const window of windows) {
-    const time = Date.parse(window.time) / 1000 - ahead
-    if (time - times.at(-1) > Math.max(5 * step, 90)) { // the line has a gap there
-      times.push(times.at(-1) + step)
-      values.push(null)
-    }
-    times.push(time)
-    values.push(window.value)
+// loadWindows is a Map from the names of the readings' series to their columns. A device whose
+// clock is wrong is shown by the site's time.
+export async function loadWindows(readings, { from, to, ...rest }) {
+  const load = async (some, by) => {
+    if (some.length === 0) return []
+    return (await read('/v1/windows', { series: some.map(nameOf), by, from: Math.floor(from), to: Math.ceil(to), ...rest })).series
   }
-  return [times, values]
+  const both = await Promise.all([load(readings.filter(hasClock)), load(readings.filter((r) => !hasClock(r)), 'received')])
+  return new Map(both.flat().map((series) => [nameOf(series), series]))
+}
+
+// pointsOf are the windows of a series as [time, value, lowest, highest]. A flag's value is its last.
+export function pointsOf(reading, { time, avg, min, max, last }) {
+  return time.map((t, i) => [t, reading.flag === undefined ? avg[i] : Number(last[i]), min[i], max[i]])
+}
+
+// columnsOf are points as uPlot takes them. The line of a number is broken where its device paused
+// much longer than it usually does; a flag stays as it is until the end.
+export function columnsOf(reading, points, end) {
+  let rows = points
+  if (reading.flag === undefined) {
+    const pauses = points.slice(1).map(([time], i) => time - points[i][0])
+    const usual = [...pauses].sort((a, b) => a - b)[pauses.length >> 1]
+    rows = points.flatMap((point, i) => (pauses[i] > Math.max(5 * usual, 90) ? [point, [point[0] + usual, null, null, null]] : [point]))
+  } else if (points.at(-1)?.[0] < end) {
+    rows = [...points, [end, ...Array(3).fill(points.at(-1)[1])]]
+  }
+  return [0, 1, 2, 3].map((column) => rows.map((row) => row[column]))
 }

@@ -1,52 +1,64 @@
-// How numbers, times and values are said.
+// How things are said: in the page's language, and in the viewer's time zone.
+import { given, now } from './gateway.js'
 
-const units = { Cel: '°C', '%RH': '%' }
-const prefixes = [[1e9, 'G'], [1e6, 'M'], [1e3, 'k']]
-const prefixed = ['J', 'W', 'Pa', 'V', 'Hz', 'Wh']
+const { lang } = document.documentElement
+const locale = navigator.languages.find((tag) => /^[a-z]+-[A-Z]+$/.test(tag) && tag.startsWith(lang + '-')) ?? lang
 
-function unitText(unit = '') {
-  return units[unit] ?? unit
+// say translates an English text and fills it in, as package language does.
+export function say(text, ...args) {
+  return (given.texts?.[text] ?? text).replace(/\{(\d)\}/g, (_, i) => args[i])
 }
 
-export function numberText(value, unit = '') {
-  const size = Math.abs(value)
-  const [factor, prefix] = (prefixed.includes(unit) && prefixes.find(([f]) => size >= 10 * f)) || [1, '']
-  const text = (value / factor).toLocaleString([], { maximumSignificantDigits: Math.max(4, String(Math.trunc(size / factor)).length) })
-  return `${text} ${prefix}${unitText(unit)}`.trim()
+// A format takes long to make.
+const formats = new Map()
+
+function format(Kind, options, value) {
+  const key = JSON.stringify(options)
+  if (!formats.has(key)) formats.set(key, new Kind(locale, options))
+  return formats.get(key).format(value)
 }
 
-export function valueText(reading) {
-  if (reading.value !== undefined) return numberText(reading.value, reading.unit)
-  if (reading.flag !== undefined) return reading.flag ? 'yes' : 'no'
-  return reading.text ?? 'bytes'
+const units = new Map([['Cel', '°C'], ['%RH', '%'], ['%EL', '%'], ['count', '']])
+const prefixes = [[1e12, 'T'], [1e9, 'G'], [1e6, 'M'], [1e3, 'k']]
+const prefixed = ['B', 'J', 'W', 'Pa', 'V', 'Hz', 'Wh']
+
+export function numberText(value, unit = '', digits = 4) {
+  const [factor, prefix] = (prefixed.includes(unit) && prefixes.find(([f]) => Math.abs(value) >= 2 * f)) || [1, '']
+  const size = Math.abs(value / factor)
+  let options = size >= 10 ** digits ? { maximumFractionDigits: 0 } : { maximumSignificantDigits: digits }
+  if (size >= 1e15 || (size > 0 && size < 1e-6)) options = { notation: 'scientific' }
+  return `${format(Intl.NumberFormat, options, value / factor)} ${prefix}${units.get(unit) ?? unit}`.trim()
 }
 
-const steps = [[365.25 * 86400, 'years'], [86400, 'days'], [3600, 'h'], [60, 'min'], [1, 's']]
+export function valueText({ value, flag, text, unit }) {
+  if (value !== undefined) return numberText(value, unit)
+  if (flag !== undefined) return flag ? say('yes') : say('no')
+  return text ?? say('bytes')
+}
 
-// durationText says seconds in the largest unit of which there are two.
+// durationText says seconds in the largest unit of which there are two, or just one.
 export function durationText(seconds) {
-  const [length, name] = steps.find(([length]) => seconds >= 2 * length) ?? [1, 's']
-  return `${Math.round(seconds / length)} ${name}`
+  const count = (length) => Math.round(seconds / length)
+  if (seconds >= 2 * 365 * 86400) return say('{0} years', count(365.25 * 86400))
+  if (seconds >= 2 * 86400) return say('{0} days', count(86400))
+  if (seconds >= 7200 || seconds === 3600) return say('{0} h', count(3600))
+  return seconds >= 120 || seconds === 60 ? say('{0} min', count(60)) : say('{0} s', count(1))
 }
 
-export function ageText(seconds) {
-  return seconds < 3 ? 'just now' : durationText(seconds) + ' ago'
+// Times are seconds since 1970.
+export function ageText(time) {
+  return now() - time < 5 ? say('just now') : say('{0} ago', durationText(now() - time))
 }
 
-export function bytesText(bytes) {
-  return bytes >= 1e12 ? (bytes / 1e12).toFixed(1) + ' TB' : Math.round(bytes / 1e9) + ' GB'
+export function clockText(time, withSeconds = true) {
+  return format(Intl.DateTimeFormat, { timeStyle: withSeconds ? 'medium' : 'short', hourCycle: 'h23' }, time * 1000)
 }
 
-export function clockText(milliseconds) {
-  return new Date(milliseconds).toLocaleTimeString([], { hourCycle: 'h23' })
+export function dayText(time) {
+  const thisYear = new Date(time * 1000).getFullYear() === new Date(now() * 1000).getFullYear()
+  return format(Intl.DateTimeFormat, { day: 'numeric', month: 'short', year: thisYear ? undefined : 'numeric' }, time * 1000)
 }
 
-export function momentText(milliseconds) {
-  const then = new Date(milliseconds)
-  const today = then.toDateString() === new Date().toDateString()
-  return (today ? '' : then.toLocaleDateString([], { day: 'numeric', month: 'short' }) + ', ') + clockText(milliseconds)
-}
-
-export function countText(n, thing) {
-  return `${n.toLocaleString()} ${thing}${n === 1 ? '' : 's'}`
+export function momentText(time) {
+  return (dayText(time) === dayText(now()) ? '' : dayText(time) + ' ') + clockText(time)
 }

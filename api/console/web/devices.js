@@ -1,0 +1,51 @@
+// The list of devices, and those that need a look.
+import { read, secondsOf } from './gateway.js'
+import { DeviceLink, Find, html, Problem } from './html.js'
+import { AddDevice } from './keys.js'
+import { link, place } from './place.js'
+import { mostRows } from './readings.js'
+import { every, site, useLoaded } from './site.js'
+import { ageText, durationText, numberText, say } from './words.js'
+
+export function Devices() {
+  const { find } = place()
+  const [list, refusal] = useLoaded(find, every(10), () => read('/v1/devices', { find, limit: mostRows }))
+  const look = useAttention(50)
+  return html`
+    ${look?.count > 0 && html`<section class="card"><h2>${say('Need a look')}</h2><${Attention} ...${look} /></section>`}
+    ${list?.not_let_in?.length > 0 && html`
+      <section class="card">
+        <h2>${say('Not let in by {0}', site.node)}</h2>
+        <ul class="rows">${list.not_let_in.slice(0, 5).map((s) => html`<li><div><b><bdi>${s.name}</bdi></b> ${s.address}<small>${s.why}</small></div>${ageText(secondsOf(s.at))}</li>`)}</ul>
+      </section>`}
+    <section class="card">
+      <div class="title"><h2>${say('Devices')}</h2><${AddDevice} /></div>
+      <${Find} label=${say('Find a device')} />
+      <${Problem} error=${refusal} />
+      <ul class="rows">${list?.devices.map((d) => html`
+        <li key=${d.device}>
+          <div><${DeviceLink} device=${d.device} /> ${d.note}<small>${d.resources.slice(0, 10).join(', ')}${d.resources.length > 10 && ' …'}</small></div>
+          ${d.keys > 0 && html`<small>${say('has a key')}</small>`}
+          ${d.received ? ageText(secondsOf(d.received)) : say('nothing sent yet')}
+        </li>`)}
+      </ul>
+      ${list?.next && html`<p>${say('There are more: type a part of a name.')}</p>`}
+      ${list?.devices.length === 0 && html`<p>${say('None.')}</p>`}
+    </section>`
+}
+
+export function useAttention(limit) {
+  const young = performance.now() < 20_000 // the site may just have begun
+  return useLoaded(limit, [young, every(young ? 4 : 60)], () => read('/v1/attention', { limit }))[0]
+}
+
+export function Attention({ attention, count }) {
+  const text = (code, time) => ({
+    silent: say('silent for {0}', time), 'clock-ahead': say('clock {0} ahead', time), 'clock-behind': say('clock {0} behind', time),
+  })[code]
+  return html`
+    <p class="attention">
+      ${attention.map(({ device, code, seconds }) => html`<a class="look" href=${link({ device })}><bdi>${device}</bdi>: ${text(code, durationText(seconds))}</a>`)}
+      ${count > attention.length && html`<a href="#view=devices">${say('and {0} more', numberText(count - attention.length))}</a>`}
+    </p>`
+}
