@@ -37,12 +37,15 @@ func (r *Replica) IsMissing(m missingCut) bool {
 
 // MissingIn are the cuts within a range whose rows this node lacks, ascending.
 func (r *Replica) MissingIn(s fsm.Stream, first, last fsm.Seq) []fsm.Cut {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
 	var list []fsm.Cut
-	for _, m := range r.MissingCuts() {
-		if m.Stream == s && first <= m.Cut.First && m.Cut.Last <= last {
-			list = append(list, m.Cut)
+	for k, c := range r.missing {
+		if k.stream == s && first <= c.First && c.Last <= last {
+			list = append(list, c)
 		}
 	}
+	slices.SortFunc(list, func(a, b fsm.Cut) int { return cmp.Compare(a.First, b.First) })
 	return list
 }
 
