@@ -81,6 +81,7 @@ func (r *Replica) History(s fsm.Stream, from fsm.Seq) history {
 		// The first file may begin with cuts before from.
 		i = min(i, sort.Search(len(cuts), func(i int) bool { return cuts[i].First >= files[0].First }))
 	}
+	h.closed = make([]part, 0, len(files)+len(memory))
 	for i < len(cuts) {
 		p := part{cut: cuts[i], memory: memory[cuts[i].First], until: cuts[i].Last}
 		i++
@@ -88,11 +89,10 @@ func (r *Replica) History(s fsm.Stream, from fsm.Seq) history {
 			files = files[1:]
 		}
 		if len(files) > 0 && p.memory == nil && files[0].Covers(p.cut) {
-			for ; i < len(cuts) && files[0].Covers(cuts[i]); i++ {
-				p.cut = rowstore.Joined(p.cut, cuts[i])
-			}
-			p.until = p.cut.Last
-			p.cut.First, p.cut.Last = files[0].First, files[0].Last
+			covered := cuts[i-1:]
+			covered = covered[:sort.Search(len(covered), func(i int) bool { return covered[i].Last > files[0].Last })]
+			p.cut, p.until = r.cutOf(files[0], covered), covered[len(covered)-1].Last
+			i += len(covered) - 1
 		}
 		h.closed = append(h.closed, p)
 	}
@@ -101,6 +101,17 @@ func (r *Replica) History(s fsm.Stream, from fsm.Seq) history {
 	h.erased, _ = r.state.Erasures()
 	h.kept = r.state.RetainedFrom(s)
 	return h
+}
+
+// cutOf is the cuts in a file as one. A year has up to half a million, and who posts waits while they are
+// joined: so the file's footer is taken where it is known.
+func (r *Replica) cutOf(file *rowstore.File, cuts []fsm.Cut) fsm.Cut {
+	cut, known := r.Segments.CutOf(file)
+	if !known || len(cuts) == 1 {
+		cut, _ = Together(cuts, file.Last)
+		cut.First, cut.Last = file.First, file.Last
+	}
+	return cut
 }
 
 // maxDecoded bounds the segments that are kept decoded beside the one that was read

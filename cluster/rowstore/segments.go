@@ -189,6 +189,13 @@ func (s *Segments) StatsOf(h *File) (segment.Stats, error) {
 	return h.stats, nil
 }
 
+// CutOf is the cut in the footer of a file; known is false while that was not read.
+func (s *Segments) CutOf(h *File) (cut fsm.Cut, known bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return h.Cut, h.Known
+}
+
 // CheckCut compares the footer of a file, where it was read, with the cut that its
 // rows are to be. Errors: segment.ErrDamaged.
 func (s *Segments) CheckCut(f *File, cut fsm.Cut) error {
