@@ -173,29 +173,28 @@ func cutBlob(b []byte) (blob, rest []byte, err error) {
 	return b[:n:n], b[n:], nil
 }
 
-// decodeValues reads the unpacked body of a dictionary page of n values.
-func decodeValues(col *column, n int, body []byte) (*values, error) {
-	d := &values{}
+// decode reads the unpacked body of a dictionary page of n values.
+func (d *values) decode(col *column, n int, body []byte) error {
 	if col.typ != format.ByteArray {
-		v := vector{rows: n}
-		if err := v.decodeFixed(body, col.size()); err != nil {
-			return nil, err
-		}
+		v := vector{rows: n, ints: d.ints}
+		err := v.decodeFixed(body, col.size())
 		d.ints = v.ints
-		return d, nil
+		return err
 	}
-	d.names = make([]string, 0, min(n, groupRows))
-	for range n {
+	all := string(body) // the names share it
+	d.names = resize(d.names, n)
+	for i := range n {
 		b, rest, err := cutBlob(body)
 		if err != nil {
-			return nil, err
+			return err
 		}
-		d.names, body = append(d.names, string(b)), rest
+		end := len(all) - len(rest)
+		d.names[i], body = all[end-len(b):end], rest
 	}
 	if len(body) != 0 {
-		return nil, damaged("dictionary has %d bytes too many", len(body))
+		return damaged("dictionary has %d bytes too many", len(body))
 	}
-	return d, nil
+	return nil
 }
 
 // resize returns a slice of n elements, s's own where it is large enough.

@@ -19,8 +19,7 @@ func DecodePage(column, n, dictionary int, body []byte) error {
 
 // DecodeDictionary decodes a dictionary page body of n values.
 func DecodeDictionary(column, n int, body []byte) error {
-	_, err := decodeValues(&readingColumns[column], n, body)
-	return err
+	return new(values).decode(&readingColumns[column], n, body)
 }
 
 // ParsePageHeader returns the page's body as the header's reader leaves it.

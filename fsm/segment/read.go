@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"hash/crc32"
 	"math"
+	"sync"
 
 	"github.com/parquet-go/parquet-go/encoding/thrift"
 	"github.com/parquet-go/parquet-go/format"
@@ -22,42 +23,53 @@ type groupReader struct {
 
 // chunkReader is what a groupReader knows of one column.
 type chunkReader struct {
-	bounds format.ColumnIndex // of indexed columns
-	pages  []format.PageLocation
-	dict   *values // nil before the first page
-	held   int     // 1 + the page that vector holds, 0 for none
-	vector vector  // shares memory with body
-	body   []byte
+	bounds  format.ColumnIndex // of indexed columns
+	pages   []format.PageLocation
+	dict    *values // nil before the first page
+	entries values  // the memory of dict
+	held    int     // 1 + the page that vector holds, 0 for none
+	vector  vector  // shares memory with body
+	body    []byte
 }
+
+// idleReaders are readers of readings whose memory, about 1 MB each, can be used again.
+var idleReaders = sync.Pool{New: func() any { return new(groupReader) }}
 
 // reader reads the row group's indexes.
 func (s *Segment) reader(g *group) (*groupReader, error) {
-	r := &groupReader{s: s, g: g, columns: make([]chunkReader, len(s.columns))}
+	r := new(groupReader)
+	return r, r.open(s, g)
+}
+
+// open turns a reader to a row group of the same stream as the one before, and reads its indexes.
+func (r *groupReader) open(s *Segment, g *group) error {
+	r.s, r.g, r.columns = s, g, resize(r.columns, len(s.columns))
 	bounds, err := r.piece(g.columnSum, func(k *format.ColumnChunk) (int64, int32) { return k.ColumnIndexOffset, k.ColumnIndexLength })
 	if err != nil {
-		return nil, err
+		return err
 	}
 	offsets, err := r.piece(g.offsetSum, func(k *format.ColumnChunk) (int64, int32) { return k.OffsetIndexOffset, k.OffsetIndexLength })
 	if err != nil {
-		return nil, err
+		return err
 	}
 	for i := range r.columns {
 		c := &r.columns[i]
+		c.bounds, c.dict, c.held = format.ColumnIndex{}, nil, 0
 		if s.columns[i].indexed {
 			if err := unmarshal(bounds[i], &c.bounds); err != nil {
-				return nil, err
+				return err
 			}
 		}
 		var index format.OffsetIndex
 		if err := unmarshal(offsets[i], &index); err != nil {
-			return nil, err
+			return err
 		}
 		c.pages = index.PageLocations
 		if err := r.check(i); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	return r, nil
+	return nil
 }
 
 // piece reads the part of the file that holds the columns' indexes of one
@@ -138,9 +150,10 @@ func (r *groupReader) page(c, page int) (*vector, error) {
 		if h.kind != int64(format.DictionaryPage) || h.encoding != int64(format.Plain) || h.values < 1 || h.values > groupRows {
 			return nil, damaged("dictionary of %s", col.name)
 		}
-		if k.dict, err = decodeValues(col, int(h.values), k.body); err != nil {
+		if err := k.entries.decode(col, int(h.values), k.body); err != nil {
 			return nil, err
 		}
+		k.dict = &k.entries
 		if err := r.compare(&h, dictionaryHeader(int(h.values))); err != nil {
 			return nil, err
 		}

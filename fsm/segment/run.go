@@ -89,8 +89,9 @@ func turned(i, n int, descending bool) int {
 }
 
 func (s *Segment) runsInGroup(ctx context.Context, g *group, ask *Ask, w *want, f func(*Run) bool) (more bool, err error) {
-	r, err := s.reader(g)
-	if err != nil {
+	r := idleReaders.Get().(*groupReader)
+	defer idleReaders.Put(r)
+	if err := r.open(s, g); err != nil {
 		return false, err
 	}
 	if err := r.aligned(); err != nil {
