@@ -21,7 +21,7 @@ import (
 // Windows over files and memory are what a search of all readings gives, for
 // all aggregates, whatever the order of times, for any size of page.
 func TestWindowsAreWhatTheReadingsSay(t *testing.T) {
-	const readings, parts = 800, 4
+	const readings, parts = 800, 5
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
 	synctest.Test(t, func(t *testing.T) {
@@ -31,7 +31,11 @@ func TestWindowsAreWhatTheReadingsSay(t *testing.T) {
 			for i := range readings / parts {
 				// From before 1970, mostly as devices send, with late and equal times.
 				micros := (int64(part*400+random.IntN(800)) - 300) * 1e6
-				m.MustPropose(valued(t, random, fmt.Sprint(part, i), micros))
+				kind := random.IntN(6)
+				if part%2 == 1 { // files of flags alone, and of numbers alone
+					kind = 2 * (part - 1)
+				}
+				m.MustPropose(valued(t, random, kind, fmt.Sprint(part, i), micros))
 				time.Sleep(100 * time.Millisecond) // of the bubble's clock
 			}
 			if part < parts-1 {
@@ -67,11 +71,11 @@ func TestWindowsAreWhatTheReadingsSay(t *testing.T) {
 	})
 }
 
-// valued is one reading of a random kind.
-func valued(tb testing.TB, random *rand.Rand, id string, micros int64) fsm.Command {
+// valued is one random reading: by kind a flag, a text, bytes, or else a number.
+func valued(tb testing.TB, random *rand.Rand, kind int, id string, micros int64) fsm.Command {
 	tb.Helper()
 	value := fsm.NumberValue(random.NormFloat64())
-	switch random.IntN(6) {
+	switch kind {
 	case 0:
 		value = fsm.FlagValue(random.IntN(2) == 1)
 	case 1:

@@ -69,6 +69,7 @@ func (v *View) Curves(ctx context.Context, series []fsm.SeriesName, q WindowQuer
 
 // changes ends with the first one that is beyond q.Limit or maxPageBytes.
 func (s *seriesReader) changes(ctx context.Context, q *WindowQuery, latest *fsm.Reading) (list []Window, err error) {
+	s.valuesOnly = true
 	was, err := s.stateAt(ctx, q, latest)
 	if err != nil {
 		return nil, err

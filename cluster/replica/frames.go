@@ -43,13 +43,13 @@ func (v *View) FramesAfter(ctx context.Context, after fsm.Seq, limit int) ([]fsm
 
 // Frames answers a query. Errors: ErrMissing, context errors.
 func (v *View) Frames(ctx context.Context, q FrameQuery) ([]fsm.Frame, error) {
-	h := v.r.History(fsm.Frames, q.After+1)
+	erased, h := v.r.decoded.erased.Load(), v.r.History(fsm.Frames, q.After+1)
 	q.After = max(q.After, h.kept-1)
 	parts := append(slices.Clip(h.closed), part{memory: &fsm.Closed{Frames: h.Frames}, until: math.MaxInt64})
 	if q.Descending {
 		slices.Reverse(parts)
 	}
-	search := frameSearch{FrameQuery: q, r: v.r, h: &h, steps: map[string]int64{}, files: map[int64]int{}}
+	search := frameSearch{FrameQuery: q, r: v.r, h: &h, erased: erased, steps: map[string]int64{}, files: map[int64]int{}}
 	for _, p := range parts {
 		if len(search.found) >= q.Limit {
 			break
@@ -60,7 +60,7 @@ func (v *View) Frames(ctx context.Context, q FrameQuery) ([]fsm.Frame, error) {
 		if p.memory == nil && !search.needs(p.cut) {
 			continue
 		}
-		frames, err := v.r.framesOf(ctx, p)
+		frames, err := search.read(ctx, p)
 		if err != nil {
 			return nil, fmt.Errorf("frames %d to %d: %w", p.cut.First, p.cut.Last, err)
 		}
@@ -80,11 +80,12 @@ func (v *View) Frames(ctx context.Context, q FrameQuery) ([]fsm.Frame, error) {
 // cursor again, to know which cameras have had their frame.
 type frameSearch struct {
 	FrameQuery
-	r     *Replica
-	h     *history
-	found []fsm.Frame
-	steps map[string]int64 // by device, the start of the step of its last frame
-	files map[int64]int    // by the start of a step, how many files lay wholly in it
+	r      *Replica
+	h      *history
+	erased uint64 // of decodedCache, before h was taken
+	found  []fsm.Frame
+	steps  map[string]int64 // by device, the start of the step of its last frame
+	files  map[int64]int    // by the start of a step, how many files lay wholly in it
 }
 
 // needs tells whether the file of a cut is to be read.
@@ -112,6 +113,17 @@ func (s *frameSearch) needs(cut fsm.Cut) bool {
 	step := floor(first, s.Step)
 	s.files[step]++
 	return s.files[step] <= filesPerStep
+}
+
+// read lists the frames of a part. With a step many files are read for few frames, so these are kept.
+func (s *frameSearch) read(ctx context.Context, p part) ([]fsm.Frame, error) {
+	if s.Step == 0 || p.memory != nil {
+		return s.r.framesOf(ctx, p)
+	}
+	return s.r.frameLists.get(cacheKey{erased: s.erased, cut: p.cut}, func() ([]fsm.Frame, int, error) {
+		frames, err := s.r.framesOf(ctx, p)
+		return frames, bytesOfFrame * cap(frames), err
+	})
 }
 
 func (s *frameSearch) take(f *fsm.Frame) {

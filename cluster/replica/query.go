@@ -195,7 +195,7 @@ func (s *seriesReader) walk(ctx context.Context, q Query, visit func(*fsm.Readin
 }
 
 // query answers q. It reads the parts that may hold the page and no others, and
-// holds about twice the page.
+// holds about twice the page, which is valid until the next query.
 func (s *seriesReader) query(ctx context.Context, q Query) (Page, error) {
 	after, given, err := q.begin()
 	if err != nil {
@@ -210,7 +210,7 @@ func (s *seriesReader) query(ctx context.Context, q Query) (Page, error) {
 	} else if given {
 		from = max(from, after.time)
 	}
-	found := nearest{limit: q.Limit + 1, descending: q.Descending}
+	found := nearest{limit: q.Limit + 1, descending: q.Descending, list: s.page[:0]}
 	take := func(x fsm.Reading) bool {
 		return given && found.compare(positionOf(&x), after) <= 0 || found.add(x)
 	}
@@ -234,6 +234,7 @@ func (s *seriesReader) query(ctx context.Context, q Query) (Page, error) {
 		return Page{}, err
 	}
 	found.trim()
+	s.page = found.list
 	page := Page{Readings: found.list}
 	if found.full {
 		page.Readings = page.Readings[:found.limit-1]

@@ -18,6 +18,7 @@ import (
 	"skerry/cluster/rowstore"
 	"skerry/cluster/wait"
 	"skerry/fsm"
+	"skerry/fsm/segment"
 )
 
 const (
@@ -60,6 +61,8 @@ type Replica struct {
 	Scrubbed       Counts
 	awaited        awaited
 	decoded        decodedCache
+	runs           *fileCache[*segment.Run]
+	frameLists     *fileCache[[]fsm.Frame]
 	order          nameOrder
 	rhythms        rhythms       // since this node started
 	recalled       rhythms       // before that
@@ -104,6 +107,7 @@ func New(log *slog.Logger, segs *rowstore.Segments, knows fsm.Level, fail func(e
 		log: log, Segments: segs, fail: fail, knows: knows, state: fsm.NewStateAs(knows),
 		cutMade: make(chan struct{}, 1), queries: make(chan struct{}, maxQueries), scans: make(chan struct{}, maxScans),
 		missing: map[segmentKey]fsm.Cut{},
+		runs:    &fileCache[*segment.Run]{most: maxCachedRuns}, frameLists: &fileCache[[]fsm.Frame]{most: maxCachedFrames},
 		decoded: decodedCache{turn: wait.NewTurn()}, Borrows: borrows{turn: wait.NewTurn()},
 	}
 	r.publish()

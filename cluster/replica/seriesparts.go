@@ -47,18 +47,22 @@ func (s *span) mayHold(ask *segment.Ask) bool {
 
 // seriesReader reads series from the history as it was at one moment. It is for one goroutine.
 type seriesReader struct {
-	r *Replica
-	h history
+	r      *Replica
+	h      history
+	erased uint64 // of decodedCache, before h was taken
 	// byReceived puts the time at which a reading was received in the place of its own.
 	byReceived bool
-	work       int64 // how much it may still do, see workOfFile
+	// valuesOnly says that of whole readings only the times, the values and their order are needed.
+	valuesOnly bool
+	work       int64         // how much it may still do, see workOfFile
+	page       []fsm.Reading // of the last query; the next takes its memory
 }
 
 // readSeries waits for its turn among maxQueries. The reader must be closed.
 func (r *Replica) readSeries(ctx context.Context) (*seriesReader, error) {
 	select {
 	case r.queries <- struct{}{}:
-		return &seriesReader{r: r, h: r.History(fsm.Readings, 1), work: math.MaxInt64}, nil
+		return &seriesReader{r: r, erased: r.decoded.erased.Load(), h: r.History(fsm.Readings, 1), work: math.MaxInt64}, nil
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
@@ -133,6 +137,9 @@ func (s *seriesReader) spans(ctx context.Context, ask *segment.Ask) (spans []spa
 
 // ofFile hands on the rows of a file that are asked for.
 func (s *seriesReader) ofFile(ctx context.Context, ask *seriesAsk, p *part) error {
+	if ok, err := s.ofCache(ctx, ask, p); ok || err != nil {
+		return err
+	}
 	inFile, take, work := ask.Ask, ask.run, 1
 	inFile.Until = p.until
 	if s.byReceived { // a file is sorted by the readings' own times

@@ -131,6 +131,7 @@ func (s *seriesReader) windows(ctx context.Context, q WindowQuery) (WindowPage, 
 
 // counter fills windows with their increase. That needs the readings in order, which is slower.
 func (s *seriesReader) counter(ctx context.Context, w *windower) error {
+	s.valuesOnly = !w.last // which has a unit
 	before, begun := 0.0, false
 	err := s.walk(ctx, w.q.earlier(), func(x *fsm.Reading) bool {
 		before, begun = numberOf(&x.Value)
