@@ -65,7 +65,7 @@ var rooms = []room{
 	{dir: "cloudsync", sees: []string{"cluster", "cluster/gentle", "fsm", "fsm/segment"}},
 	{dir: "api/console", sees: []string{"cluster/health", "cluster/health/language", "fsm"}},
 	{dir: "api/webhook", sees: []string{"cluster/health"}},
-	{dir: "api", sees: []string{"cluster", "cluster/crowd", "cluster/health", "cluster/health/language", "cluster/pki", "fsm", "fsm/segment"}},
+	{dir: "api", sees: []string{"cluster", "cluster/crowd", "cluster/health", "cluster/health/language", "cluster/pki", "cluster/wait", "fsm", "fsm/segment"}},
 }
 
 // unruled are folders that may import any room: the program joins them all, and
