@@ -8,7 +8,7 @@ import { Picture } from './pictures.js'
 import { go, place, shortest } from './place.js'
 import { usePlot } from './plot.js'
 import { every, useLoaded } from './site.js'
-import { isDrawable, loadWindows, pointsOf } from './windows.js'
+import { isDrawable, loadPoints } from './windows.js'
 import { durationText, momentText, numberText, say, valueText } from './words.js'
 
 const spans = [900, 3600, 86400, 7 * 86400, 365 * 86400] // seconds
@@ -20,7 +20,7 @@ const refresh = 6 // seconds at least until new windows are asked for
 export function useShown(readings) {
   const first = useRef()
   const drawable = readings.filter(isDrawable)
-  first.current ??= drawable.find((r) => r.resource === 'temperature') ?? drawable.find((r) => r.unit) ?? drawable[0]
+  first.current ??= drawable.find((r) => r.resource === 'temperature' && r.unit) ?? drawable.find((r) => r.unit) ?? drawable[0]
   const { show } = place()
   return show.length > 0 || !first.current ? show : [nameOf(first.current)]
 }
@@ -52,10 +52,10 @@ async function load(names, readings, { span, end, step }, known) {
   const to = end || now()
   const kept = series.map((r) => known?.lines.find((line) => nameOf(line.reading) === nameOf(r))?.points ?? [])
   const from = Math.max(Math.floor((to - span) / step) * step, Math.min(...kept.map((points) => points.at(-1)?.[0] ?? 0)))
-  const windows = await loadWindows(series, { from, to, step, agg: series.some((r) => r.flag !== undefined) ? 'avg,min,max,last' : 'avg,min,max' })
+  const windows = await loadPoints(series, { from, to, step })
   const lines = series.map((reading, i) => ({
     reading,
-    points: [...kept[i].filter(([time]) => time >= to - span - step && time < from), ...pointsOf(reading, windows.get(nameOf(reading)))],
+    points: [...kept[i].filter(([time]) => time >= to - span - step && time < from), ...windows.get(nameOf(reading))],
   }))
   // A young series takes the whole width.
   const first = Math.min(...lines.map(({ points }) => points[0]?.[0] ?? Infinity))

@@ -30,7 +30,7 @@ export function Device({ device }) {
         </section>
       </div>
       <div class="side">
-        <section class="card"><h2>${say('Heard by {0}', site.node)}</h2>${card.seen ? html`<${Seen} ...${card.seen} />` : say('Not over CoAP since this gateway started.')}</section>
+        <section class="card"><h2>${say('Heard by {0}', site.node)}</h2>${card.seen ? html`<${Seen} ...${card.seen} />` : say('No request of its own over CoAP. It may post at another gateway, over HTTP, or through another device.')}</section>
         <section class="card"><h2>${say('Keys')}</h2><${Keys} device=${device} registered=${card.registered} /></section>
         <${Changes} readings=${readings.filter((r) => r.flag !== undefined || r.text !== undefined).slice(0, fewRows)} />
       </div>`}`

@@ -3,7 +3,7 @@ import { nameOf, now, secondsOf } from './gateway.js'
 import { DeviceLink, html } from './html.js'
 import { go, mostSeries } from './place.js'
 import { every, useLoaded } from './site.js'
-import { isDrawable, loadWindows } from './windows.js'
+import { isDrawable, loadPoints } from './windows.js'
 import { ageText, say, valueText } from './words.js'
 
 export const fewRows = 20 // at first, and in one request for their lines
@@ -23,7 +23,7 @@ export function Readings({ readings, shown }) {
 
 function Rows({ readings, shown }) {
   const drawable = readings.filter(isDrawable)
-  const [lines] = useLoaded(drawable.map(nameOf), every(step), () => loadWindows(drawable, { from: now() - hour, to: now(), step, agg: 'avg' }))
+  const [lines] = useLoaded(drawable.map(nameOf), every(step), () => loadPoints(drawable, { from: now() - hour, to: now(), step }))
   return html`<tbody>${readings.map((r) => html`<${Row} key=${nameOf(r)} reading=${r} line=${lines?.get(nameOf(r))} shown=${shown} />`)}</tbody>`
 }
 
@@ -37,14 +37,20 @@ function Row({ reading, line, shown }) {
         <input type="checkbox" aria-label=${say('Show {0} in the chart', name)} disabled=${!isDrawable(reading)} checked=${colour > 0} onChange=${toggle} />
         <${DeviceLink} device=${reading.device} /> ${reading.resource}
       </th>
-      <td class="spark">${line?.time.length > 1 && html`<${Sparkline} ...${line} />`}</td>
+      <td class="spark">${line?.length > 1 && html`<${Sparkline} line=${reading.flag === undefined ? line : stepsOf(line)} />`}</td>
       <td title=${reading.text ?? reading.value}>${valueText(reading)}</td>
       <td>${ageText(secondsOf(reading.received))}</td>
     </tr>`
 }
 
-function Sparkline({ time, avg }) {
-  const [low, high] = [Math.min(...avg), Math.max(...avg)]
-  const points = time.map((t, i) => `${Math.round(t + step - now() + hour)},${high > low ? (high - avg[i]) / (high - low) || 0 : 0.5}`)
+// stepsOf a flag show also what it was for a moment only.
+function stepsOf(line) {
+  return line.flatMap(([time, last, low, high], i) => [[time, low], [time, high], [time, last], [line[i + 1]?.[0] ?? now(), last]])
+}
+
+function Sparkline({ line }) {
+  const values = line.map(([, value]) => value)
+  const [low, high] = [Math.min(...values), Math.max(...values)]
+  const points = line.map(([time, value]) => `${Math.round(time - now() + hour)},${high > low ? (high - value) / (high - low) || 0 : 0.5}`)
   return html`<svg viewBox="0 -0.1 ${hour} 1.2" preserveAspectRatio="none" aria-hidden="true"><polyline points=${points.join(' ')} /></svg>`
 }

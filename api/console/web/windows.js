@@ -16,9 +16,15 @@ export async function loadWindows(readings, { from, to, ...rest }) {
   return new Map(both.flat().map((series) => [nameOf(series), series]))
 }
 
-// pointsOf are the windows of a series as [time, value, lowest, highest]. A flag's value is its last.
-export function pointsOf(reading, { time, avg, min, max, last }) {
-  return time.map((t, i) => [t, reading.flag === undefined ? avg[i] : Number(last[i]), min[i], max[i]])
+// loadPoints is loadWindows with each window as [time, value, lowest, highest]. The value of a
+// number is its mean, and that of a flag its last, which costs the gateway more.
+export async function loadPoints(readings, times) {
+  const both = await Promise.all([
+    loadWindows(readings.filter((r) => r.flag === undefined), { ...times, agg: 'avg,min,max' }),
+    loadWindows(readings.filter((r) => r.flag !== undefined), { ...times, agg: 'last,min,max' }),
+  ])
+  const points = ({ time, avg, last, min, max }) => time.map((t, i) => [t, Number((avg ?? last)[i]), min[i], max[i]]).filter((p) => p.every(Number.isFinite))
+  return new Map(both.flatMap((map) => [...map]).map(([name, columns]) => [name, points(columns)]))
 }
 
 // columnsOf are points as uPlot takes them. The line of a number is broken where its device paused
