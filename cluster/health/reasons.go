@@ -94,21 +94,10 @@ func waits(g *Gateway) language.Phrase {
 
 // silent: gateways do not answer.
 func (j *judge) silent() {
-	r := Reason{
-		Code: "gateway-down", Detail: say("Nothing is lost. The site goes on without it."),
-		Do: say("Start it, or check its power and network. If it is broken for good, put a new gateway of the same name in its place, or take it out: skerry members remove."),
-	}
-	switch {
-	case j.voting < j.majority():
-		r.Detail, r.Do = language.Phrase{}, say("Start it, or check its power and network.")
-	case j.voting == j.majority():
-		r.Detail = say("Nothing is lost. Bring it back soon: another loss stops new readings.")
-	}
 	var silent []*Gateway
 	for i := range j.Gateways {
 		if g := &j.Gateways[i]; g.Role != "joining" && g.Report == nil {
-			r.Text = say("{0} does not answer", g.Name)
-			j.addAt(g, say("no answer"), r)
+			j.addAt(g, say("no answer"), j.gatewayDown(g.Name))
 			silent = append(silent, g)
 		}
 	}
@@ -122,6 +111,20 @@ func (j *judge) silent() {
 		Do: say("Bring {0} back. If {1} alone is cut off the others go on: ask one of them. If they are lost for good: skerry recover --help.",
 			names(silent), j.Asked),
 	})
+}
+
+func (j *judge) gatewayDown(name string) Reason {
+	r := Reason{
+		Code: "gateway-down", Text: say("{0} does not answer", name), Detail: say("Nothing is lost. The site goes on without it."),
+		Do: say("Start it, or check its power and network. If it is broken for good, put a new gateway of the same name in its place, or take it out: skerry members remove {0}.", name),
+	}
+	switch {
+	case j.voting < j.majority():
+		r.Detail, r.Do = language.Phrase{}, say("Start it, or check its power and network.")
+	case j.voting == j.majority():
+		r.Detail = say("Nothing is lost. Bring it back soon: if another fails, new readings stop.")
+	}
+	return r
 }
 
 // leaderless: enough gateways answer, and none leads.

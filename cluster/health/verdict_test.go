@@ -92,20 +92,20 @@ harmed: plant-1 works, but the loss of one gateway stops it: 3 of 3 gateways, gw
   Nothing is to be done: the others get a vote when they have all that is stored.`},
 		{"a gateway is missing", 3, func(s *health.Site, _ []*health.Report) { silence(s, 2) }, `
 harmed: plant-1 works, but gw-3 does not answer: 2 of 3 gateways, gw-1 leads, 1,204 readings/s, bucket 12 s behind
-- [gateway-down gw-3] gw-3 does not answer. Nothing is lost. Bring it back soon: another loss stops new readings.
-  Start it, or check its power and network. If it is broken for good, put a new gateway of the same name in its place, or take it out: skerry members remove.
+- [gateway-down gw-3] gw-3 does not answer. Nothing is lost. Bring it back soon: if another fails, new readings stop.
+  Start it, or check its power and network. If it is broken for good, put a new gateway of the same name in its place, or take it out: skerry members remove gw-3.
 gw-3: no answer`},
 		{"one of five is missing", 5, func(s *health.Site, _ []*health.Report) { silence(s, 2) }, `
 harmed: plant-1 works, but gw-3 does not answer: 4 of 5 gateways, gw-1 leads, 1,204 readings/s, bucket 12 s behind
 - [gateway-down gw-3] gw-3 does not answer. Nothing is lost. The site goes on without it.
-  Start it, or check its power and network. If it is broken for good, put a new gateway of the same name in its place, or take it out: skerry members remove.
+  Start it, or check its power and network. If it is broken for good, put a new gateway of the same name in its place, or take it out: skerry members remove gw-3.
 gw-3: no answer`},
 		{"two of five are missing", 5, func(s *health.Site, _ []*health.Report) { silence(s, 2, 4) }, `
 harmed: plant-1 works, but gw-3 does not answer: 3 of 5 gateways, gw-1 leads, 1,204 readings/s, bucket 12 s behind
-- [gateway-down gw-3] gw-3 does not answer. Nothing is lost. Bring it back soon: another loss stops new readings.
-  Start it, or check its power and network. If it is broken for good, put a new gateway of the same name in its place, or take it out: skerry members remove.
-- [gateway-down gw-5] gw-5 does not answer. Nothing is lost. Bring it back soon: another loss stops new readings.
-  Start it, or check its power and network. If it is broken for good, put a new gateway of the same name in its place, or take it out: skerry members remove.
+- [gateway-down gw-3] gw-3 does not answer. Nothing is lost. Bring it back soon: if another fails, new readings stop.
+  Start it, or check its power and network. If it is broken for good, put a new gateway of the same name in its place, or take it out: skerry members remove gw-3.
+- [gateway-down gw-5] gw-5 does not answer. Nothing is lost. Bring it back soon: if another fails, new readings stop.
+  Start it, or check its power and network. If it is broken for good, put a new gateway of the same name in its place, or take it out: skerry members remove gw-5.
 gw-3: no answer
 gw-5: no answer`},
 		{"the majority is missing", 3, func(s *health.Site, r []*health.Report) {
@@ -130,8 +130,8 @@ down: plant-1 takes no readings: no gateway leads at the moment, bucket 12 s beh
 down: plant-1 takes no readings: no gateway leads at the moment, bucket 12 s behind
 - [no-leader] no gateway leads at the moment.
   Wait some seconds: the gateways elect one by themselves. If this lasts, look into their logs.
-- [gateway-down gw-1] gw-1 does not answer. Nothing is lost. Bring it back soon: another loss stops new readings.
-  Start it, or check its power and network. If it is broken for good, put a new gateway of the same name in its place, or take it out: skerry members remove.
+- [gateway-down gw-1] gw-1 does not answer. Nothing is lost. Bring it back soon: if another fails, new readings stop.
+  Start it, or check its power and network. If it is broken for good, put a new gateway of the same name in its place, or take it out: skerry members remove gw-1.
 gw-1: no answer`},
 		{"a deposed leader does not know it yet", 3, func(_ *health.Site, r []*health.Report) { r[1].State, r[1].Term = "leader", 4 }, `
 healthy: plant-1 is healthy: 3 of 3 gateways, gw-2 leads, 0 readings/s, bucket 12 s behind`},
@@ -150,8 +150,8 @@ gw-3: disk full`},
 down: plant-1 takes no readings: the disk of gw-1 is full, bucket 12 s behind
 - [no-room] the disk of gw-1 is full. Readings are refused, and what was stored before is kept.
   Free some room, use larger disks, or keep less: skerry retention set --help. Readings are taken again by themselves when there is room.
-- [gateway-down gw-2] gw-2 does not answer. Nothing is lost. Bring it back soon: another loss stops new readings.
-  Start it, or check its power and network. If it is broken for good, put a new gateway of the same name in its place, or take it out: skerry members remove.
+- [gateway-down gw-2] gw-2 does not answer. Nothing is lost. Bring it back soon: if another fails, new readings stop.
+  Start it, or check its power and network. If it is broken for good, put a new gateway of the same name in its place, or take it out: skerry members remove gw-2.
 gw-1: disk full
 gw-2: no answer`},
 		{"one disk is full", 3, func(_ *health.Site, r []*health.Report) { r[1].Disk.State = "full" }, `
@@ -303,7 +303,7 @@ func TestTheHeadlineSaysTheWorstAndTheDetailWhatToDo(t *testing.T) {
 		headline, detail, do string
 	}{
 		{"all is well", nil, "plant-1 is healthy", "Readings are kept on 3 gateways: any one may fail, and nothing is lost.", ""},
-		{"one is gone", []int{2}, "plant-1 works, but gw-3 does not answer", "Nothing is lost. Bring it back soon: another loss stops new readings.", "Start it, or"},
+		{"one is gone", []int{2}, "plant-1 works, but gw-3 does not answer", "Nothing is lost. Bring it back soon: if another fails, new readings stop.", "Start it, or"},
 		{"most are gone", []int{1, 2}, "plant-1 takes no readings, as gw-1 sees it: only 1 of 3 gateways answers", "What was stored before is kept. 2 gateways must agree", "Bring gw-2 and gw-3 back."},
 	} {
 		s := site(3)

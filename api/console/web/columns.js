@@ -40,7 +40,7 @@ function Gateway(gateway) {
       <b>${name}</b> <span>${stateText(gateway)}</span>
       ${report && html`
         <meter value=${report.disk.total - report.disk.free} max=${report.disk.total} aria-label=${say('disk in use')}></meter>
-        <small>${say('{0} free', numberText(report.disk.free, 'B', 2))}</small>
+        <small>${say('disk: {0} free', numberText(report.disk.free, 'B', 2))}</small>
         <small>${{ ok: say('clock right'), unknown: say('no time') }[report.clock] ?? say('clock wrong')}</small>`}
     </li>`
 }

@@ -28,8 +28,8 @@ export async function send(method, path, body, headers = {}) {
     signal: AbortSignal.timeout(patience[method] ?? patience.other),
   })
   if (answer.status === 401) location.reload() // it asks to log in
-  const told = Date.parse(answer.headers.get('Date')) / 1000 + 0.5
-  if (Math.abs(told - now()) > 3) ahead = told - Date.now() / 1000
+  const told = Date.parse(answer.headers.get('Date')) / 1000 // in whole seconds
+  if (now() < told || now() > told + 3) ahead = told - Date.now() / 1000
   if (!answer.ok) throw new Refusal(await answer.json())
   return answer.status === 204 ? null : answer.json()
 }

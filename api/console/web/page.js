@@ -27,7 +27,7 @@ function Page() {
   document.title = site.lost ? say('{0} does not answer', site.node) : site.verdict.headline
   return html`
     <header>
-      <img src="/console/icon.svg" alt="" width="28" height="28" /><strong>${site.site}</strong>
+      <img src="/console/icon.svg" alt="" width="28" height="28" />skerry<strong>${site.site}</strong>
       <nav>${views.map(([name, label]) => html`<a href=${link({ view: name })} aria-current=${name === current && 'page'}>${label}</a>`)}</nav>
       <span>${say('seen from {0} at {1}', site.node, momentText(site.at))}</span>
       ${given.languages.map(({ tag, name }) => html`<a href="?lang=${tag}${location.hash}" lang=${tag}>${name}</a>`)}
@@ -45,11 +45,17 @@ function Page() {
 function Verdict({ headline, detail, do: what, reasons: [worst, ...others] }) {
   const since = (reason) => html`<small>${say('since {0}', momentText(secondsOf(reason.since)))}</small>`
   return html`
+    ${worst && since(worst)}
     <h1>${headline}</h1>
-    <p>${detail} ${worst && since(worst)}</p>
-    ${what && html`<p class="do">${what}</p>`}
-    ${others.map((r) => html`<details key=${r.code + r.node + r.device}><summary>${r.text} ${since(r)}</summary>${r.detail} ${r.do}</details>`)}
+    <p>${detail}</p>
+    ${what && html`<p class="do">${withCommand(what)}</p>`}
+    ${others.map((r) => html`<details key=${r.code + r.node + r.device}><summary>${r.text} ${since(r)}</summary>${r.detail} ${withCommand(r.do)}</details>`)}
     ${!leader() && html`<p>${say('Below is what {0} had when it last heard from a leader.', site.node)} <${Others} /></p>`}`
+}
+
+// withCommand sets a command off that ends a sentence.
+function withCommand(text) {
+  return text.split(/(skerry (?:[a-z]+ ){1,2}[\w'*-]+(?=[.。]))/).map((part, i) => (i % 2 ? html`<code>${part}</code>` : part))
 }
 
 function Lost() {

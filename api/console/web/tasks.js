@@ -46,7 +46,7 @@ function Task({ id, spec, result, children }) {
   const what = nameOf(spec) + (spec.op ? ` ${spec.op} ${spec.operand ?? 0}` : '')
   return html`
     <li>
-      <div><b>${id}</b><small>${say('counts {0} every {1}', what, durationText(spec.every / 1e6))}</small></div>
+      <div><b>${id}</b><small>${say('readings of {0} in each {1}', what, durationText(spec.every / 1e6))}</small></div>
       ${result
         ? html`<a class="result" href=${link({ show: nameOf(result) })}><b>${valueText(result)}</b><small>${momentText(secondsOf(result.time))}</small></a>`
         : html`<small>${say('no result yet')}</small>`}
