@@ -1,9 +1,11 @@
 // Command benchlab measures what a load alone does not show: how long a node that
-// holds much takes to start, and what work in the background does to the answers that
-// devices wait for. It makes a site of its own from the binary that -skerry names.
+// holds much takes to start, what work in the background does to the answers that
+// devices wait for, and what the page in a browser costs.
+// It makes a site of its own from the binary that -skerry names.
 //
 //	benchlab start   [-readings N] [-series N] [-log MIB] ...
 //	benchlab disturb [-rate N] [-rounds N] ...
+//	benchlab console [-dir FOLDER] [-pages N] ...
 package main
 
 import (
@@ -21,6 +23,8 @@ import (
 	"skerry/cmd/skerry/site"
 )
 
+const siteName = "bench"
+
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	err := run(ctx, os.Args[1:])
@@ -36,20 +40,23 @@ func run(ctx context.Context, args []string) error {
 		switch args[0] {
 		case "start":
 			return start(ctx, args[1:])
+		case "console":
+			return console(ctx, args[1:])
 		case "disturb":
 			return disturb(ctx, args[1:])
 		}
 	}
-	return errors.New("say what to measure: start or disturb; -help after it lists the flags")
+	return errors.New("say what to measure: start, disturb or console; -help after it lists the flags")
 }
 
-// common are the flags of both measurements.
+// common are the flags of all measurements.
 type common struct {
 	*flag.FlagSet
 	binary, dir, profile string
 	agent                []string // further flags of the agents
 	clients              int
 	seed                 uint64
+	prepare              func(dir string) error // fills the folder before the nodes start; nil does not
 }
 
 func newCommon(name, profile string, clients int) *common {
@@ -76,8 +83,13 @@ func (c *common) site(ctx context.Context, snapshotAfter int64, bucket bool) (s 
 		}
 		remove = func() error { return os.RemoveAll(dir) }
 	}
+	if c.prepare != nil {
+		if err := c.prepare(dir); err != nil {
+			return nil, nil, errors.Join(err, remove())
+		}
+	}
 	cfg := site.Config{
-		Binary: c.binary, Dir: dir, Nodes: 3, Site: "bench",
+		Binary: c.binary, Dir: dir, Nodes: 3, Site: siteName,
 		Args: append([]string{"--profile", c.profile, "--snapshot-after", fmt.Sprint(snapshotAfter)}, c.agent...),
 	}
 	if bucket {
