@@ -17,7 +17,7 @@ import (
 	"skerry/fsm"
 )
 
-// Config joins the door to the other rooms of a node. Fields without "optional"
+// Config joins the door to the other parts of a node. Fields without "optional"
 // must be set.
 type Config struct {
 	Site  Site
@@ -31,7 +31,7 @@ type Config struct {
 	// Registry is served at /metrics; the door adds its own collectors and
 	// those of Samples.
 	Registry *prometheus.Registry
-	Samples  []func() []Sample // optional: counters of other rooms
+	Samples  []func() []Sample // optional: counters of other packages
 	// Cloud is the node's bucket; nil where it has none.
 	Cloud Cloud
 	// Cameras is what the node's cameras do, as a value for encoding/json, nil

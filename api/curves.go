@@ -16,7 +16,7 @@ import (
 	"skerry/fsm"
 )
 
-// getCurves answers with the windows, or the changes, of many series, in columns.
+// getCurves answers GET /v1/windows with the windows, or the changes, of many series, in columns.
 func (d *door) getCurves(w http.ResponseWriter, r *http.Request) error {
 	q := parseQuery(r, "series", "device", "resource", "from", "to", "step", "agg", "tz", "by", "changes", "limit", "cursor", "consistency")
 	ask, consistency := q.curves(), q.consistency()

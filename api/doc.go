@@ -6,7 +6,7 @@
 // decoded, keyed and encoded by functions of the Config, so that a reading
 // means the same here and at the devices' door. docs/api.md is the contract.
 //
-// Answers are written as they are read, in chunks; no answer is held whole,
+// Lists of readings and of devices are written as they are read, in chunks,
 // and no request body is read beyond its bound. Every error is a problem
 // document (RFC 9457) that says what to do, by the one table in problem.go.
 package api

@@ -52,6 +52,7 @@ func New(cfg Config) (http.Handler, error) {
 
 // dated puts the site's time into answers, for devices that set their clocks by
 // it. A node that does not know the time tells none (RFC 9110 section 6.6.1).
+// It also sets the headers that keep a browser from running an answer.
 func (d *door) dated(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		// What devices sent is shown by browsers, and never run in the name of who looks at it.

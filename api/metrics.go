@@ -15,7 +15,7 @@ import (
 	"skerry/cluster/health"
 )
 
-// Sample is one figure of another room. Name is without the prefix "skerry_",
+// Sample is one figure of another package. Name is without the prefix "skerry_",
 // in Prometheus' form; Counter is set where it only grows while the process
 // lives. Label, where given, is Name's one label and its value.
 type Sample struct {
@@ -191,7 +191,7 @@ func collectVerdict(ch chan<- prometheus.Metric, v health.Verdict) {
 	}
 }
 
-// sampleCollector shows the figures of other rooms. It describes nothing: what
+// sampleCollector shows the figures of other packages. It describes nothing: what
 // they have is known when they are asked.
 type sampleCollector []func() []Sample
 

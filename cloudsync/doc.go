@@ -32,7 +32,13 @@
 //
 // A file that no commit ever named is left where a leader ended between a put
 // and its commit, and another brought the rows in another file. The leader
-// removes it after a day, see session.sweep.
+// removes it after a day, see session.removeLeftovers.
+//
+// # Care
+//
+// Between shipments the leader erases, merges small files and writes checkpoints:
+// see session.care. A file that it makes of others has -<incarnation>.<term>.<attempt>
+// after its sha.
 //
 // # Not here
 //

@@ -39,7 +39,7 @@ type TableStatus struct {
 	Last         uint64    `json:"last"`          // last seq of the site
 	Synced       uint64    `json:"synced"`        // 1..Synced are in the table, or dropped and in gaps
 	BacklogRows  uint64    `json:"backlog_rows"`  // not in the table, closed or not
-	BacklogBytes int64     `json:"backlog_bytes"` // of this node's files of closed rows not in the table
+	BacklogBytes int64     `json:"backlog_bytes"` // of this node's files of closed rows not in the table; merged files do not count
 	LagSeconds   float64   `json:"lag_seconds"`   // age of the oldest row not in the table, by its received
 	LeftSeconds  float64   `json:"left_seconds"`  // until the backlog is there, at the leader's last pace; 0 where that is not known
 	Commit       int64     `json:"commit"`        // last commit with rows, 0 for none

@@ -90,7 +90,7 @@ func (s *Syncer) Sync(ctx context.Context) error {
 	}
 }
 
-// goal is the last closed seq of each stream.
+// goal is the last closed seq of each stream; it may be 0 where the table lacks nothing.
 type goal [3]fsm.Seq
 
 func goalOf(view View) goal {

@@ -19,8 +19,8 @@ type offer struct {
 
 // Offer is Propose for those who do not wait: it calls done once with what
 // Propose would have returned, before it returns or later, from any goroutine.
-// done must not wait. While this node leads, an offer costs no goroutine until
-// something goes wrong.
+// done must not wait. While this node leads, an offer of readings or of a frame costs no
+// goroutine until something goes wrong.
 func (n *Node) Offer(ctx context.Context, cmd fsm.Command, done func(fsm.Result, error)) {
 	p, err := n.propose(cmd)
 	if err != nil {

@@ -1,7 +1,7 @@
 // Package health makes the verdict on a site from what its gateways say of themselves: one
 // sentence, what is wrong, the most important first, and what somebody is to do about it. All
 // that people see of a site's health is made here, so that it is the same everywhere. Package
-// cluster asks the gateways.
+// cluster asks the gateways. What the leader acts on is package survey's.
 package health
 
 // Report is what a gateway says of itself. Fields are only added.

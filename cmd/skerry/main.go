@@ -2,7 +2,7 @@
 //
 // It is the daemon (skerry agent) and the operator's command line in one
 // binary. This package is flags, wiring, signals and printing; what the words
-// mean is known in the rooms it joins.
+// mean is known in the packages it joins.
 package main
 
 import (

@@ -143,7 +143,7 @@ func hostName() string {
 }
 
 // agentSettings reads and checks the flags. Names and addresses are checked
-// further by the rooms that use them.
+// further by the packages that use them.
 func agentSettings(c *cli.Context) (settings, error) {
 	s := settings{
 		name: c.String("name"), site: c.String("site"), data: c.String("data"),
