@@ -19,8 +19,8 @@ func tokenCommand() *cli.Command {
 			{
 				Name: "create", Usage: "make a token and show it, this once",
 				Description: "Somebody types it within an hour: at a new gateway (role gateway, skerry join), or where he works\n" +
-					"(skerry login). A viewer reads. An operator also posts readings, and changes devices, tasks and what\n" +
-					"is kept. An admin also changes who is in the site, and erases.",
+					"(skerry login). A viewer reads. An operator also posts readings, and changes devices and tasks.\n" +
+					"An admin also changes who is in the site and what is kept, and erases.",
 				Flags: []cli.Flag{
 					&cli.StringFlag{Name: "role", Usage: "`ROLE`: gateway, viewer, operator or admin"},
 					&cli.UintFlag{Name: "uses", DefaultText: "8 gateways, 1 of the others", Usage: "`N` gateways or people may use it"},
