@@ -32,8 +32,7 @@ func (d *door) postSync(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	// Where the connection has no deadlines (in tests) there is no bound to lift.
-	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(syncTimeout + answerTimeout))
+	takesLong(w, syncTimeout)
 	ctx, cancel := context.WithTimeout(r.Context(), syncTimeout)
 	defer cancel()
 	done, err := cloud.Sync(ctx)

@@ -3,7 +3,6 @@ package api
 import (
 	"bufio"
 	"context"
-	"encoding/json"
 	"iter"
 	"math"
 	"net/http"
@@ -45,8 +44,7 @@ func (d *door) getDevices(w http.ResponseWriter, r *http.Request) error {
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Cache-Control", "no-store")
 	out := bufio.NewWriterSize(w, 64<<10)
-	enc := json.NewEncoder(out)
-	enc.SetEscapeHTML(false)
+	enc := newEncoder(out)
 	n, before := 0, `{"devices":[`
 	var last, next string
 	for row := range deviceRows(r.Context(), view, q.values.Get("cursor"), words(q.values.Get("find"))) {

@@ -2,7 +2,6 @@ package api
 
 import (
 	"bytes"
-	"encoding/json"
 	"net/http"
 	"time"
 
@@ -95,8 +94,7 @@ func (d *door) answerPack(w http.ResponseWriter, limit int, src source[fsm.Readi
 // writeJSON answers with one small value.
 func writeJSON(w http.ResponseWriter, status int, v any) error {
 	var b bytes.Buffer
-	enc := json.NewEncoder(&b)
-	enc.SetEscapeHTML(false)
+	enc := newEncoder(&b)
 	if err := enc.Encode(v); err != nil {
 		return err
 	}

@@ -3,7 +3,6 @@ package api
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"io"
 	"math"
 	"net/http"
@@ -173,8 +172,7 @@ func (e *eventStream) event(name string, id fsm.Seq, v any) error {
 		e.buf.WriteString("event: " + name + "\n")
 	}
 	e.buf.WriteString("id: " + strconv.FormatUint(uint64(id), 10) + "\ndata: ")
-	enc := json.NewEncoder(&e.buf) // ends with a line feed, and has none inside
-	enc.SetEscapeHTML(false)
+	enc := newEncoder(&e.buf) // ends with a line feed, and has none inside
 	if err := enc.Encode(v); err != nil {
 		return err
 	}

@@ -14,9 +14,8 @@ func Holds(ctx context.Context, url, site string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	found := errors.New("found")
-	err = bucket.List(ctx, tablePrefix(site, fsm.Readings), "", func(target.Object) error { return found })
-	if errors.Is(err, found) {
+	err = bucket.List(ctx, tablePrefix(site, fsm.Readings), "", func(target.Object) error { return errEnough })
+	if errors.Is(err, errEnough) {
 		return true, nil
 	}
 	return false, err

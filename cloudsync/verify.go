@@ -170,16 +170,6 @@ func (a *audit) listData(ctx context.Context) error {
 	})
 }
 
-// paths are the files in the table, by name.
-func (a *audit) paths() []string {
-	paths := make([]string, 0, len(a.log.Files))
-	for p := range a.log.Files {
-		paths = append(paths, p)
-	}
-	slices.Sort(paths)
-	return paths
-}
-
 func (a *audit) summary() TableReport {
 	return TableReport{
 		Table: a.table, Commit: a.log.Version, Files: len(a.log.Files), Rows: a.rows, Bytes: a.bytes,

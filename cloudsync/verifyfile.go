@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -20,7 +21,7 @@ import (
 
 // readFiles reads every file in the table.
 func (a *audit) readFiles(ctx context.Context) error {
-	for _, name := range a.paths() {
+	for _, name := range slices.Sorted(maps.Keys(a.log.Files)) {
 		add := a.log.Files[name]
 		a.bytes += add.Size
 		ok, err := a.readFile(ctx, &add)

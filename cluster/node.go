@@ -228,9 +228,6 @@ func (n *Node) Name() string { return n.cfg.Name }
 // Site is the site's name.
 func (n *Node) Site() string { return n.cfg.Site }
 
-// ClusterAddress is where the others reach this node.
-func (n *Node) ClusterAddress() string { return string(n.network.Address()) }
-
 // KeySecrets are what each fsm.Key is made with, nil until the site has begun. They take no
 // lock and do not change: after a change there are others.
 func (n *Node) KeySecrets() *fsm.KeySecrets { return n.replica.KeySecrets.Load() }
