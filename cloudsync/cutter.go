@@ -94,7 +94,7 @@ type openRows struct {
 // Only rows that a new leader finds are dated by received: else a site that
 // often changes leaders would never close them.
 func (o *openRows) look(ctx context.Context, view View, stream fsm.Stream) {
-	first := closedEnd(view, stream, o.first) + 1
+	first := view.LastClosed(stream) + 1
 	o.count = uint64(view.Last(stream) + 1 - first)
 	switch {
 	case o.count == 0:
@@ -113,15 +113,4 @@ func (o *openRows) look(ctx context.Context, view View, stream fsm.Stream) {
 
 func (o *openRows) due(ages Ages) bool {
 	return o.count > 0 && time.Since(o.since) >= ages.Of(o.count)
-}
-
-// closedEnd is the last closed seq of a stream. open is a seq that was the
-// first open one earlier, 0 when none is known.
-func closedEnd(view View, stream fsm.Stream, open fsm.Seq) fsm.Seq {
-	open = max(open, 1)
-	cuts := view.Cuts(stream, open)
-	if len(cuts) == 0 {
-		return open - 1
-	}
-	return cuts[len(cuts)-1].Last
 }

@@ -35,6 +35,7 @@ type View interface {
 	Incarnation() uint64
 	SharedUpTo(incarnation uint64, s fsm.Stream) fsm.Seq
 	Last(s fsm.Stream) fsm.Seq
+	LastClosed(s fsm.Stream) fsm.Seq
 	Cuts(s fsm.Stream, from fsm.Seq) []fsm.Cut
 	Synced(s fsm.Stream) (ranges []fsm.Interval, version uint64)
 	Gaps(after fsm.Seq) []fsm.Gap

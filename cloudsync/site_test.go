@@ -401,6 +401,12 @@ func (v view) Last(stream fsm.Stream) fsm.Seq {
 	return fsm.Seq([...]int{v.s.dropped + len(v.s.readings), len(v.s.frames), len(v.s.gaps)}[stream])
 }
 
+func (v view) LastClosed(stream fsm.Stream) fsm.Seq {
+	v.s.mu.Lock()
+	defer v.s.mu.Unlock()
+	return fsm.Seq(end(v.s.cuts[stream]))
+}
+
 func (v view) Cuts(stream fsm.Stream, from fsm.Seq) []fsm.Cut {
 	v.s.mu.Lock()
 	defer v.s.mu.Unlock()

@@ -117,6 +117,12 @@ func (v *View) Last(of fsm.Stream) (seq fsm.Seq) {
 	return seq
 }
 
+// LastClosed is the last seq of a stream that does not wait to be cut, also where it was dropped.
+func (v *View) LastClosed(of fsm.Stream) (seq fsm.Seq) {
+	v.read(func(s *fsm.State) { seq = s.LastClosed(of) })
+	return seq
+}
+
 // Cuts are the closed ranges of a stream from the one that contains from on,
 // ascending. The slice is the caller's.
 func (v *View) Cuts(of fsm.Stream, from fsm.Seq) (cuts []fsm.Cut) {
