@@ -17,10 +17,11 @@ const (
 	careDefers  = 3   // looks that a backlog comes before; then the care has its turn, too
 )
 
-// upkeep is when a table is looked after next.
+// upkeep is when a table is looked after next, and how far that has come in this term.
 type upkeep struct {
 	look, sweep time.Time
 	left        error // why the last sweep left something
+	checked     checked
 }
 
 // care looks after the tables whose turn it is: it erases, makes few files of many, writes

@@ -14,19 +14,20 @@ import (
 )
 
 // eraseNext writes one file again that may hold what was erased, and commits that there is none
-// any more when it has been through all of them.
+// any more when it has been through all of them. Erasures that come meanwhile get a pass of their own
+// after that: to begin again for each might never end.
 func (x *session) eraseNext(ctx context.Context, t *table) (more bool, err error) {
 	view, err := x.s.node.View(ctx, cluster.Local)
 	if err != nil {
 		return false, err
 	}
 	erasures, version := view.Erasures()
+	x.s.node.BucketClean(t.stream, t.erased)
 	if t.erased >= version {
-		x.s.node.BucketClean(t.stream, t.erased)
 		return false, nil
 	}
-	if t.checked.version != version {
-		t.checked = checked{version, map[string]bool{}}
+	if t.checked.version <= t.erased {
+		*t.checked = checked{version, map[string]bool{}}
 	}
 	left := false
 	for path, f := range t.book.files {
@@ -41,11 +42,15 @@ func (x *session) eraseNext(ctx context.Context, t *table) (more bool, err error
 		t.checked.files[path] = done
 		return true, err
 	}
+	if left && t.checked.version < version { // later erasures do not wait for a file that cannot be read
+		*t.checked = checked{}
+		return true, nil
+	}
 	if left {
 		return false, nil
 	}
 	c := t.commit(time.Now(), "ERASED")
-	c.Info.Skerry.Erased = version
+	c.Info.Skerry.Erased = t.checked.version
 	for _, e := range erasures {
 		if e.Version > t.erased {
 			c.Info.Skerry.Erasures = append(c.Info.Skerry.Erasures, delta.Erasure{

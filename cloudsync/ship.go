@@ -68,7 +68,7 @@ func (x *session) open(ctx context.Context, view View, stream fsm.Stream) error 
 			return err
 		}
 	}
-	x.tables[stream] = t
+	x.tables[stream], t.checked = t, &x.s.upkeep[stream].checked
 	return err
 }
 

@@ -80,8 +80,8 @@ type table struct {
 	learned   []delta.Erasure // of before the site was restored, which it may not know
 	foreign   delta.Foreign
 
-	book    book // read when the table is looked after
-	checked checked
+	book    book                 // read when the table is looked after
+	checked *checked             // the term's, so that it outlives errors
 	aside   map[string]time.Time // files that could not be read, and when
 
 	leftovers []target.Object // found by the last listing, and still to be removed
