@@ -13,7 +13,7 @@ import (
 // maxFiles bounds the files that a book holds, about 200 bytes each.
 const maxFiles = 1 << 17
 
-var errManyFiles = fmt.Errorf("the table has more than %d files, so nobody looks after them: compact it with another engine", maxFiles)
+var errManyFiles = fmt.Errorf("the table has more than %d files, so nobody looks after them: have another engine compact it and write a checkpoint", maxFiles)
 
 // book is what a table's log adds up to, for who looks after the table: which files are in it, and
 // which were taken out of it lately. It is read from the last checkpoint on, where there is one.

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"time"
 
-	"skerry/cloudsync/target"
 	"skerry/fsm"
 )
 
@@ -44,7 +43,7 @@ func (x *session) care(ctx context.Context, busy bool) (next time.Duration, err 
 			next = min(next, wait)
 			continue
 		}
-		more, err := x.careFor(ctx, t)
+		more, err := x.careFor(ctx, t, busy)
 		if ctx.Err() != nil {
 			return 0, ctx.Err()
 		}
@@ -99,7 +98,7 @@ type fileError struct {
 func (e *fileError) Unwrap() error { return e.error }
 
 // careFor takes the next step for one table; more tells that there may be another one.
-func (x *session) careFor(ctx context.Context, t *table) (more bool, err error) {
+func (x *session) careFor(ctx context.Context, t *table, busy bool) (more bool, err error) {
 	whole, err := t.book.read(ctx, t, careCommits)
 	if err == nil && !whole && t.book.crowded() {
 		err = t.checkpoint(ctx, x.replaced+4*x.sweep)
@@ -115,11 +114,7 @@ func (x *session) careFor(ctx context.Context, t *table) (more bool, err error) 
 		if more, err := x.eraseNext(ctx, t); err != nil || more {
 			return more, err
 		}
-		var paths []string
-		if target.Limit(x.s.bucket) == 0 {
-			paths = t.book.smallFiles(t.aside)
-		}
-		if len(paths) > 0 {
+		if paths := t.book.smallFiles(t.aside, mergeBound(x.s.bucket, busy)); len(paths) > 0 {
 			date := t.book.files[paths[0]].date
 			done, err := t.merge(ctx, paths, x.s.maker(t))
 			if done {

@@ -66,10 +66,10 @@ func TestSmallFilesOfADateThatIsOverBecomeOne(t *testing.T) {
 	})
 }
 
-// thin is a bucket over a limited link, where nobody merges.
+// thin is a bucket over a link so slow that nobody merges.
 type thin struct{ target.Target }
 
-func (thin) Limit() int64 { return 8000 }
+func (thin) Limit() int64 { return 1 }
 
 // A leader puts small files into one and ends before its commit. The next one, which merges nothing,
 // removes that file, and its request arrives when a third one has done the same work again.

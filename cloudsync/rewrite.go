@@ -23,7 +23,24 @@ const (
 	mergedRows  = 1 << 20
 	mergedBytes = 32 << 20
 	mergeMost   = 32 // files at once: each needs a page of every column in memory
+
+	// Over a limited link a merged file has at most thinBytes, and goes up in thinSeconds. Each file
+	// costs about half of thinBytes a year in listings and checkpoints, so merging smaller ones pays.
+	thinBytes   = 1 << 20
+	thinSeconds = 120
 )
+
+// mergeBound is how many bytes of files may become one now. A limited link is left to a backlog.
+func mergeBound(bucket target.Target, backlog bool) int64 {
+	limit := target.Limit(bucket)
+	switch {
+	case limit == 0:
+		return mergedBytes
+	case backlog:
+		return 0
+	}
+	return min(thinBytes, limit*thinSeconds)
+}
 
 // maker is who put rows into another file. Its name holds that, so that it is never used again: a
 // late delete of a leader that was deposed takes nothing that another one has committed.
@@ -44,7 +61,7 @@ func (m maker) compare(o maker) int {
 
 // smallFiles are neighbours of one date that are worth one file, in order; none where there are
 // none. The newest date is left alone, as more of it comes, and so is what is set aside.
-func (b *book) smallFiles(aside map[string]time.Time) []string {
+func (b *book) smallFiles(aside map[string]time.Time, mostBytes int64) []string {
 	var paths []string
 	newest := ""
 	for path, f := range b.files {
@@ -57,7 +74,7 @@ func (b *book) smallFiles(aside map[string]time.Time) []string {
 		if b.files[paths[i]].date == newest {
 			continue
 		}
-		if run := b.runFrom(paths[i:]); len(run) > 1 {
+		if run := b.runFrom(paths[i:], mostBytes); len(run) > 1 {
 			return run
 		}
 	}
@@ -66,7 +83,7 @@ func (b *book) smallFiles(aside map[string]time.Time) []string {
 
 // runFrom are the first of some files and those after it that fit into one; none where that would
 // write the largest of them again for little.
-func (b *book) runFrom(paths []string) []string {
+func (b *book) runFrom(paths []string, mostBytes int64) []string {
 	var all, largest uint64
 	var size int64
 	n := 0
@@ -79,7 +96,7 @@ func (b *book) runFrom(paths []string) []string {
 				break
 			}
 		}
-		if all+count > mergedRows || size+f.size > mergedBytes {
+		if all+count > mergedRows || size+f.size > mostBytes {
 			break
 		}
 		all, size, largest = all+count, size+f.size, max(largest, count)
