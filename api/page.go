@@ -1,6 +1,7 @@
 package api
 
 import (
+	"context"
 	"net/http"
 	"strings"
 	"time"
@@ -98,6 +99,11 @@ const (
 	sessionCookie = "__Host-skerry"
 	// sessionLasts is as long as browsers allow: an admin ends it before with skerry token rm.
 	sessionLasts = 400 * 24 * time.Hour
+	// ownMark follows a token in the cookie that was made for this browser alone. Who forges it can
+	// remove a token that he knows, and no other.
+	ownMark = ".own"
+	// logoutTimeout is how long somebody who logs out waits for a site without a leader.
+	logoutTimeout = 3 * time.Second
 )
 
 // sessionOf is the token of a request from a browser that has logged in.
@@ -106,7 +112,7 @@ func sessionOf(r *http.Request) (token string, given bool) {
 	if err != nil || c.Value == "" {
 		return "", false
 	}
-	return c.Value, true
+	return strings.TrimSuffix(c.Value, ownMark), true
 }
 
 // setSession sets a cookie that comes with a link from elsewhere too, as from another gateway or
@@ -132,22 +138,46 @@ func (d *door) postSession(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return d.askToLogIn(w, r, unauthorized("token", "%s: copy it again", err))
 	}
+	session := given.String()
 	if !d.allows(given) {
 		own := pki.NewToken(given.Site)
 		cmd := fsm.UseTokenCommand{Hash: fsm.HashToken(given.Secret[:]), Name: strings.TrimSpace(r.PostFormValue("name")), Lasting: fsm.HashToken(own.Secret[:])}
 		if _, err := d.useToken(r, given, cmd); err != nil {
 			return d.askToLogIn(w, r, err)
 		}
-		given = own
+		session = own.String() + ownMark
 	}
-	setSession(w, given.String(), sessionLasts)
+	setSession(w, session, sessionLasts)
 	http.Redirect(w, r, strings.TrimSuffix("/?"+q.values.Encode(), "?"), http.StatusSeeOther)
 	return nil
 }
 
-// deleteSession has the browser forget its token, which counts until it is removed.
+// deleteSession has the browser forget its token. One that was made for it is removed, as the site
+// has room for fsm.MaxTokens only.
 func (d *door) deleteSession(w http.ResponseWriter, r *http.Request) error {
+	if id, ok := d.ownToken(r); ok {
+		ctx, cancel := context.WithTimeout(r.Context(), logoutTimeout)
+		defer cancel()
+		err := d.record(r.WithContext(ctx), "logs out and removes token "+id)
+		if err == nil {
+			_, err = d.decide(ctx, fsm.RemoveTokensCommand{ID: id})
+		}
+		if err != nil {
+			d.Logger.Warn("the token of a browser that logged out may still count: remove it with skerry token rm", "id", id, "err", err)
+		}
+	}
 	setSession(w, "", -time.Second)
 	http.Redirect(w, r, "/", http.StatusSeeOther)
 	return nil
+}
+
+// ownToken is the ID of the token that was made for a browser, while it counts.
+func (d *door) ownToken(r *http.Request) (id string, ok bool) {
+	c, err := r.Cookie(sessionCookie)
+	if err != nil {
+		return "", false
+	}
+	text, own := strings.CutSuffix(c.Value, ownMark)
+	token, err := pki.ParseToken(text)
+	return fsm.HashToken(token.Secret[:]).ID(), own && err == nil && d.allows(token)
 }

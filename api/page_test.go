@@ -106,3 +106,22 @@ func TestABrowserLogsIn(t *testing.T) {
 	}
 	send("POST", "/", http.Header{"Origin": {"https://elsewhere.example"}}, lasting).problem(t, http.StatusForbidden, "foreign-origin", "elsewhere")
 }
+
+func TestLoggingOutRemovesTheTokenThatWasMadeForTheBrowser(t *testing.T) {
+	s := openSecured(t)
+	s.http.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	for token, want := range map[string]int{
+		s.token(fsm.AddTokenCommand{Role: fsm.Viewer, Uses: 1, Lasts: minute}): http.StatusUnauthorized,
+		s.token(fsm.AddTokenCommand{Role: fsm.Viewer, Name: "all screens"}):    http.StatusOK,
+	} {
+		session, _, _ := strings.Cut(s.with("POST", "/", form(), "name=anna&token="+token).Header.Get("Set-Cookie"), ";")
+		loggedIn := http.Header{"Cookie": {session}}
+		s.with("GET", "/v1/status", loggedIn, "").want(t, http.StatusOK, nil)
+		s.with("POST", "/logout", loggedIn, "")
+		if got := s.with("GET", "/v1/status", loggedIn, "").StatusCode; got != want {
+			t.Errorf("a copy of the cookie gets %d, want %d", got, want)
+		}
+	}
+}
+
+func form() http.Header { return http.Header{"Content-Type": {"application/x-www-form-urlencoded"}} }

@@ -99,7 +99,7 @@ func (d *door) postToken(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	if _, err := d.decide(r.Context(), cmd); errors.Is(err, fsm.Refusal(fsm.Full)) {
-		return problemf(http.StatusInsufficientStorage, "too-many-tokens", "the site has %d tokens, as many as it may: remove one with skerry token rm ID", fsm.MaxTokens)
+		return errManyTokens()
 	} else if err != nil {
 		return err
 	}
@@ -169,6 +169,10 @@ func (d *door) postLogin(w http.ResponseWriter, r *http.Request) error {
 	return writeJSON(w, http.StatusOK, LoggedIn{Site: d.Site.Status().Site, Role: own.Role, Name: own.Name, Gateways: d.gateways()})
 }
 
+func errManyTokens() error {
+	return problemf(http.StatusInsufficientStorage, "too-many-tokens", "the site has %d tokens, as many as it may: remove one with skerry token rm ID", fsm.MaxTokens)
+}
+
 func errNotSecured() error {
 	return problemf(http.StatusConflict, "not-secured", "this node runs with --dev: nobody needs a token")
 }
@@ -197,7 +201,9 @@ func (d *door) useToken(r *http.Request, given pki.Token, cmd fsm.UseTokenComman
 			return own, err
 		}
 	}
-	if _, err = d.decide(r.Context(), cmd); err != nil {
+	if _, err = d.decide(r.Context(), cmd); errors.Is(err, fsm.Refusal(fsm.Full)) {
+		return own, errManyTokens()
+	} else if err != nil {
 		return own, err
 	}
 	if own, ok = d.Site.Allows(cmd.Lasting); !ok { // this node has not applied it in time, or it was removed meanwhile
