@@ -2,6 +2,9 @@ package main
 
 import (
 	"fmt"
+	"os"
+	"os/signal"
+	"syscall"
 
 	"github.com/urfave/cli/v2"
 )
@@ -34,6 +37,9 @@ func agent(c *cli.Context) error {
 			return err
 		}
 	}
+	// Without this Go ends the process when nobody reads its log any more. signal.Ignore would
+	// pass on to the programs that it starts.
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 	if err := runAgent(c.Context, s, c.App.ErrWriter); err != nil {
 		return fmt.Errorf("agent: %w", err)
 	}
