@@ -60,8 +60,8 @@ func (k *keyring) find(ctx context.Context) (aws.Credentials, error) {
 		return aws.Credentials{}, err
 	case settings["aws_access_key_id"] != "" && settings["aws_secret_access_key"] != "":
 		return aws.Credentials{
-			AccessKeyID: settings["aws_access_key_id"], SecretAccessKey: settings["aws_secret_access_key"],
-			SessionToken: settings["aws_session_token"],
+			AccessKeyID: unquoted(settings["aws_access_key_id"]), SecretAccessKey: unquoted(settings["aws_secret_access_key"]),
+			SessionToken: unquoted(settings["aws_session_token"]),
 		}, nil
 	case settings["credential_process"] != "":
 		return k.run(ctx, settings["credential_process"])
@@ -100,7 +100,7 @@ func readProfile(path, profile string) (map[string]string, error) {
 	found, ours := map[string]string{}, false
 	lines := bufio.NewScanner(f)
 	for lines.Scan() {
-		line := strings.TrimSpace(lines.Text())
+		line := strings.TrimSpace(strings.TrimPrefix(lines.Text(), "\ufeff"))
 		if strings.HasPrefix(line, "[") {
 			ours = strings.Trim(line, "[] ") == profile
 		} else if name, value, ok := strings.Cut(line, "="); ok && ours && line[0] != '#' && line[0] != ';' {
@@ -108,4 +108,12 @@ func readProfile(path, profile string) (map[string]string, error) {
 		}
 	}
 	return found, lines.Err()
+}
+
+// unquoted is a value without the quotes around it, which other programs that read the file allow.
+func unquoted(value string) string {
+	if last := len(value) - 1; last > 0 && value[0] == value[last] && (value[0] == '"' || value[0] == '\'') {
+		return value[1:last]
+	}
+	return value
 }

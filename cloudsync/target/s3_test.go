@@ -160,6 +160,8 @@ func TestS3FindsCredentials(t *testing.T) {
 	}{
 		{"in the file of the URL", in("[default]\naws_access_key_id=gateway\naws_secret_access_key=verysecret"), nil, ""},
 		{"under another profile", in("[default]\n[site]\naws_access_key_id=gateway\naws_secret_access_key=verysecret"), map[string]string{"AWS_PROFILE": "site"}, ""},
+		{"after a byte order mark", in("\ufeff[default]\r\naws_access_key_id=gateway\r\naws_secret_access_key=verysecret"), nil, ""},
+		{"in quotes", in("[default]\naws_access_key_id=\"gateway\"\naws_secret_access_key='verysecret'"), nil, ""},
 		{"from a program", in("[default]\ncredential_process = " + process), nil, ""},
 		{"in the environment", "", map[string]string{"AWS_ACCESS_KEY_ID": "gateway", "AWS_SECRET_ACCESS_KEY": "verysecret"}, ""},
 		{"in the usual file", "", map[string]string{"AWS_SHARED_CREDENTIALS_FILE": keys(t)}, ""},

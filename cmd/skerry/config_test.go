@@ -4,6 +4,7 @@ import (
 	"io"
 	"maps"
 	"os"
+	"path/filepath"
 	"reflect"
 	"slices"
 	"testing"
@@ -36,6 +37,16 @@ func TestTheReferenceFileShowsEveryKeyWithItsDefault(t *testing.T) {
 	slices.Sort(flags)
 	if keys := slices.Sorted(maps.Keys(values)); !slices.Equal(keys, flags) {
 		t.Errorf("the file shows %q, want all flags %q", keys, flags)
+	}
+}
+
+func TestAConfigFileMayBeginWithAByteOrderMark(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "skerry.toml")
+	if err := os.WriteFile(file, []byte("\ufeffprofile = 'wan'\r\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if got := agentWith(t, "--config", file).profile; got != "wan" {
+		t.Errorf("got the profile %q, want wan", got)
 	}
 }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"maps"
@@ -26,6 +27,7 @@ func readConfigFile(c *cli.Context, file string) error {
 	if err != nil {
 		return usagef("--config: %w", err)
 	}
+	text = bytes.TrimPrefix(text, []byte("\ufeff")) // editors on Windows begin with it
 	var values map[string]any
 	if err := toml.Unmarshal(text, &values); err != nil {
 		var at *toml.DecodeError
