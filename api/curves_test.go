@@ -51,6 +51,7 @@ func TestDaysBeginAtTheMidnightsOfAZone(t *testing.T) {
 		{"Europe/Oslo", "2024-03-30T00:00:00+01:00", "[24 23 3]"},
 		{"Europe/Oslo", "2024-10-26T00:00:00+02:00", "[24 25 1]"},
 		{"America/Santiago", "2024-09-07T00:00:00-04:00", "[24 23 3]"}, // a day without a midnight
+		{"Asia/Amman", "2021-10-28T00:00:00+03:00", "[24 25 1]"},       // a day with two
 		{"America/Havana", "2024-11-02T00:00:00-04:00", "[24 25 1]"},   // one with two
 		{"Asia/Kathmandu", "2024-01-01T00:00:00+05:45", "[24 24 2]"},
 	} {

@@ -31,6 +31,10 @@ func midnight(utc int64, zone *time.Location) int64 {
 	if t.Hour() == 23 { // clocks went forward at midnight, so that there was none
 		_, t = t.ZoneBounds()
 	}
+	if before := t.Add(-time.Second); before.Day() == d { // they went back to midnight, and t is the second one
+		_, offset := before.Zone()
+		return utc - int64(offset)*second
+	}
 	return t.UnixMicro()
 }
 
