@@ -43,7 +43,9 @@ func (c *Certificates) TLS() *tls.Config {
 
 func (c *Certificates) get(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 	if c.CertFile != "" && hello.ServerName != pki.ServerName {
-		return c.given()
+		if own := c.given(); own != nil {
+			return own, nil
+		}
 	}
 	site, err := c.key.open(c.Site)
 	if err != nil {
@@ -87,19 +89,17 @@ func ownAddresses() (list []netip.Addr) {
 }
 
 // given is the operator's own certificate. While a new one is written the last one counts.
-func (c *Certificates) given() (*tls.Certificate, error) {
+// It is nil where none could be read since the start.
+func (c *Certificates) given() *tls.Certificate {
 	read, err := tls.LoadX509KeyPair(c.CertFile, c.KeyFile)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if err == nil {
 		c.own = &read
-		return c.own, nil
+		return c.own
 	}
 	c.Logger.Warn("the certificate for browsers cannot be read: look at --http-cert and --http-key", "err", err)
-	if c.own != nil {
-		return c.own, nil
-	}
-	return nil, err
+	return c.own
 }
 
 // getAuthority answers with the site's certificate, for phones and browsers that are to trust

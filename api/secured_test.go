@@ -350,6 +350,21 @@ func TestBrowsersGetTheOperatorsOwnCertificate(t *testing.T) {
 	}
 }
 
+func TestBrowsersGetTheSitesCertificateWhereTheOwnWasNeverRead(t *testing.T) {
+	node := clustertest.Open(t, 1, nil).Nodes[0]
+	pool := x509.NewCertPool()
+	pool.AppendCertsFromPEM(setSecrets(t, node, 1).PEM())
+	proof := &api.Certificates{Site: api.At(node.Node), Name: "n1", CertFile: os.DevNull, KeyFile: os.DevNull, Logger: slog.New(slog.DiscardHandler)}
+	at := serve(t, api.At(node.Node), asks, func(h http.Handler, log *slog.Logger) (*api.Server, error) {
+		return api.Listen("127.0.0.1:0", proof.TLS(), h, log)
+	}).url
+	conn, err := tls.Dial("tcp", strings.TrimPrefix(at, "http://"), &tls.Config{RootCAs: pool})
+	if err != nil {
+		t.Fatal(err)
+	}
+	_ = conn.Close()
+}
+
 func TestWhoOpensTheNodesSocketIsAnAdmin(t *testing.T) {
 	node := clustertest.Open(t, 1, nil).Nodes[0]
 	setSecrets(t, node, 1)
