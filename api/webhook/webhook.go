@@ -16,6 +16,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/url"
 	"strings"
@@ -36,6 +37,8 @@ const (
 	// timeout bounds one request, and retry is the pause of a gateway after one that failed.
 	timeout = 10 * time.Second
 	retry   = 30 * time.Second
+	// maxAnswer bounds what is read of an answer, in bytes.
+	maxAnswer = 4 << 10
 )
 
 // Message is the body of a request, in JSON.
@@ -163,6 +166,13 @@ func (s *Sender) post(ctx context.Context, v *health.Verdict) error {
 	defer res.Body.Close()
 	if res.StatusCode/100 != 2 {
 		return fmt.Errorf("it answers %d %s", res.StatusCode, http.StatusText(res.StatusCode))
+	}
+	// Some chat servers refuse with 200. Their text is left out: it may quote the URL.
+	var answer struct {
+		Errcode int `json:"errcode"`
+	}
+	if json.NewDecoder(io.LimitReader(res.Body, maxAnswer)).Decode(&answer) == nil && answer.Errcode != 0 {
+		return fmt.Errorf("it refuses the message with errcode %d", answer.Errcode)
 	}
 	return nil
 }

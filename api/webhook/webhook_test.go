@@ -3,6 +3,8 @@ package webhook_test
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
+	"io"
 	"net/http"
 	"slices"
 	"strings"
@@ -21,6 +23,7 @@ type site struct {
 	apart   string                     // two that do not reach each other
 	offline string                     // those that do not reach the webhook
 	status  int                        // of its answers
+	errcode int                        // in their bodies
 	got     []string
 }
 
@@ -38,10 +41,11 @@ func (s *site) RoundTrip(r *http.Request) (*http.Response, error) {
 	if err := json.NewDecoder(r.Body).Decode(&m); err != nil || strings.Contains(s.offline, m.Node) {
 		return nil, errors.New("no route to host")
 	}
-	if s.status == http.StatusOK {
+	if s.status == http.StatusOK && s.errcode == 0 {
 		s.got = append(s.got, m.Node+" "+string(m.Verdict.Level))
 	}
-	return &http.Response{StatusCode: s.status, Header: http.Header{"Location": {"/login"}}}, nil
+	body := io.NopCloser(strings.NewReader(fmt.Sprintf(`{"errcode":%d,"errmsg":"of /secret"}`, s.errcode)))
+	return &http.Response{StatusCode: s.status, Body: body, Header: http.Header{"Location": {"/login"}}}, nil
 }
 
 func (s *site) verdictOf(asked string) health.Verdict {
@@ -123,6 +127,13 @@ func TestAChangeIsSentOnce(t *testing.T) {
 			delete(s.senders, "c")
 			s.within(long)
 			s.status = http.StatusOK
+			s.within(long, "a harmed")
+		},
+		"a refusal in the body of a 200 is no delivery": func(s *site) {
+			s.errcode, s.offline = 7, "b"
+			delete(s.senders, "c")
+			s.within(long)
+			s.errcode = 0
 			s.within(long, "a harmed")
 		},
 		"two that do not reach each other say so once each": func(s *site) {
