@@ -122,6 +122,11 @@ func TestAnAddressIsShownWithoutWhatMayBeAPassword(t *testing.T) {
 		{"http://admin:secret@10.0.0.7:8080/cgi/video?usr=a&pwd=secret", "http://10.0.0.7:8080/cgi/video?..."},
 		{"rtsp://user:secret@[fd00::7]/x", "rtsp://[fd00::7]/x"},
 		{"http://admin:se#cret@cam/", "(not shown)"},
+		{"http://admin:#secret@cam/", "(not shown)"},
+		{"http://admin:12/secret@cam/", "(not shown)"},
+		{"http://admin:12?secret@cam/", "(not shown)"},
+		{"http://admin:a@secret/b@cam/", "(not shown)"},
+		{"http://cam:88/video?pwd=se@cret", "http://cam:88/video?..."},
 		{"admin:secret@cam/video", "(not shown)"},
 		{"secret", "(not shown)"},
 	} {
