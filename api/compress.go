@@ -12,6 +12,9 @@ import (
 // shortAnswer is how many bytes go as they are: they fit into a packet.
 const shortAnswer = 1400
 
+// maxGzips bounds the answers that are compressed at once. Further ones go as they are.
+const maxGzips = 16
+
 // compressed are the types of what gets much shorter.
 var compressed = []string{
 	"application/json", "application/jsonl", "application/senml+json", "text/csv", "text/html", "text/javascript", "text/css", "image/svg+xml",
@@ -27,20 +30,30 @@ var compressors = sync.Pool{New: func() any {
 // back, with its status.
 type compressor struct {
 	http.ResponseWriter
+	gzips  quota
 	status int
 	held   []byte
 	plain  bool         // all goes as it is
 	gzip   *gzip.Writer // nil until the answer is long
 }
 
-// compress is w, or a compressor before it where who asks takes gzip. done ends a whole
-// answer; without it nothing that was held back is sent.
-func compress(w http.ResponseWriter, r *http.Request) (out http.ResponseWriter, done func() error) {
+// compress runs an action, behind a compressor where who asks takes gzip. After an error nothing
+// that was held back is sent.
+func (d *door) compress(act action, w http.ResponseWriter, r *http.Request) error {
 	if !takesGzip(r) || r.Method == http.MethodHead {
-		return w, func() error { return nil }
+		return act(w, r)
 	}
-	c := &compressor{ResponseWriter: w}
-	return c, c.end
+	c := &compressor{ResponseWriter: w, gzips: d.gzips}
+	defer func() {
+		if c.gzip != nil {
+			compressors.Put(c.gzip)
+			<-c.gzips
+		}
+	}()
+	if err := act(c, r); err != nil {
+		return err
+	}
+	return c.end()
 }
 
 // takesGzip tells whether who asks takes gzip, and does not prefer the answer as it is (RFC 9110 section 12.5.3).
@@ -82,27 +95,30 @@ func (c *compressor) Write(b []byte) (int, error) {
 	case c.gzip != nil:
 		return c.gzip.Write(b)
 	}
-	c.held = append(c.held, b...)
-	if len(c.held) <= shortAnswer {
+	if len(c.held)+len(b) <= shortAnswer {
+		c.held = append(c.held, b...)
 		return len(b), nil
 	}
-	c.Header().Set("Content-Encoding", "gzip")
-	c.Header().Del("Content-Length")
+	select {
+	case c.gzips <- struct{}{}:
+		c.Header().Set("Content-Encoding", "gzip")
+		c.Header().Del("Content-Length")
+		c.gzip = compressors.Get().(*gzip.Writer)
+		c.gzip.Reset(c.ResponseWriter)
+	default:
+		c.plain = true
+	}
 	c.ResponseWriter.WriteHeader(c.status)
-	c.gzip = compressors.Get().(*gzip.Writer)
-	c.gzip.Reset(c.ResponseWriter)
-	if _, err := c.gzip.Write(c.held); err != nil {
+	if _, err := c.Write(c.held); err != nil {
 		return 0, err
 	}
-	return len(b), nil
+	return c.Write(b)
 }
 
 func (c *compressor) end() error {
 	switch {
 	case c.gzip != nil:
-		err := c.gzip.Close()
-		compressors.Put(c.gzip)
-		return err
+		return c.gzip.Close()
 	case c.status == 0 || c.plain:
 		return nil
 	}

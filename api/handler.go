@@ -17,6 +17,7 @@ type door struct {
 	Config
 	requests *requestMetrics
 	watchers chan struct{} // holds one of each open watch
+	gzips    quota
 	key      siteKey
 
 	thumbnails *thumbnails
@@ -33,10 +34,14 @@ func New(cfg Config) (http.Handler, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &door{Config: cfg, requests: requests, watchers: make(chan struct{}, maxWatchers)}
+	d := &door{Config: cfg, requests: requests, watchers: make(chan struct{}, maxWatchers), gzips: make(quota, maxGzips)}
 	d.thumbnails, d.attention = newThumbnails(), &lastAttention{turn: wait.NewTurn()}
 	mux := http.NewServeMux()
+	long := quotas()
 	for pattern, m := range d.routes() {
+		if q, ok := long[pattern]; ok {
+			m["GET"] = q.bound(m["GET"])
+		}
 		mux.Handle(pattern, d.serve(pattern, m))
 	}
 	// Without it any page in an operator's browser could post to a node on the
@@ -168,10 +173,7 @@ func (d *door) serve(route string, m methods) http.Handler {
 		}
 		err := d.admit(route, r)
 		if err == nil {
-			out, done := compress(rec, r)
-			if err = act(out, r); err == nil {
-				err = done()
-			}
+			err = d.compress(act, rec, r)
 		}
 		if err != nil {
 			d.fail(rec, r, err)

@@ -143,9 +143,13 @@ func (q *query) oneOf(name string, words ...string) string {
 	return s
 }
 
-// view waits for a view that keeps what c promises.
+// view waits for a view that keeps what c promises, and then for room in the request's quota.
 func (d *door) view(ctx context.Context, c cluster.Consistency) (View, error) {
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
-	return d.Site.View(ctx, c)
+	view, err := d.Site.View(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	return view, takeShare(ctx)
 }

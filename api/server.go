@@ -55,9 +55,13 @@ func Listen(addr string, proof *tls.Config, h http.Handler, log *slog.Logger) (*
 	if err != nil {
 		return nil, fmt.Errorf("http address %s: %w", addr, err)
 	}
-	s := newServer(crowd.New(maxConns).Listener(l), h, log)
-	s.server.TLSConfig = proof
-	return s, nil
+	l = crowd.New(maxConns).Listener(l)
+	if proof != nil {
+		proof = proof.Clone()
+		proof.NextProtos = []string{"http/1.1"}
+		l = tlsListener{l, proof}
+	}
+	return newServer(l, h, log), nil
 }
 
 func newServer(l net.Listener, h http.Handler, log *slog.Logger) *Server {
@@ -70,7 +74,7 @@ func newServer(l net.Listener, h http.Handler, log *slog.Logger) *Server {
 		listener: l,
 		server: &http.Server{
 			Handler: h, Protocols: &one, MaxHeaderBytes: maxHeader, ReadHeaderTimeout: readHeaderTimeout,
-			ReadTimeout: readTimeout, WriteTimeout: writeTimeout, IdleTimeout: idleTimeout,
+			ReadTimeout: readTimeout, WriteTimeout: writeTimeout, IdleTimeout: idleTimeout, ConnState: noteState,
 			BaseContext: func(net.Listener) context.Context {
 				return context.WithValue(context.Background(), stoppingKey{}, stop)
 			},
@@ -86,13 +90,7 @@ func (s *Server) Addr() net.Addr { return s.listener.Addr() }
 // and returns nil when all have.
 func (s *Server) Run(ctx context.Context) error {
 	ended := make(chan error, 1)
-	go func() {
-		if s.server.TLSConfig != nil {
-			ended <- s.server.ServeTLS(s.listener, "", "")
-			return
-		}
-		ended <- s.server.Serve(s.listener)
-	}()
+	go func() { ended <- s.server.Serve(s.listener) }()
 	select {
 	case err := <-ended:
 		if errors.Is(err, http.ErrServerClosed) {

@@ -19,6 +19,11 @@ const (
 	maxThumbnailWidth = 1920     // pixels
 	maxDecodedPixels  = 16 << 20 // as many as a camera may send
 	maxThumbnailBytes = 4 << 20  // of all that are kept
+	// maxCostlyPixels is for pictures that are progressive, RGB or CMYK: a pixel of them takes up to
+	// eight times the memory.
+	maxCostlyPixels    = 2 << 20
+	maxThumbnailPixels = 4 << 20
+	maxScans           = 100 // passes over a picture
 	// thumbnailSamples bounds the pixels, across and down, of which one pixel of a thumbnail is the mean.
 	thumbnailSamples = 4
 )
@@ -93,16 +98,36 @@ func shrink(whole []byte, width int) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if pixels := int64(size.Width) * int64(size.Height); pixels == 0 || pixels > maxDecodedPixels {
-		return nil, fmt.Errorf("it has %d x %d pixels", size.Width, size.Height)
+	width = min(width, size.Width)
+	if err := checkCost(whole, size, width); err != nil {
+		return nil, err
 	}
 	picture, err := jpeg.Decode(bytes.NewReader(whole))
 	if err != nil {
 		return nil, err
 	}
 	var out bytes.Buffer
-	err = jpeg.Encode(&out, scaled(picture.(image.RGBA64Image), min(width, size.Width)), nil) // all of package image are such
+	err = jpeg.Encode(&out, scaled(picture.(image.RGBA64Image), width), nil) // all of package image are such
 	return out.Bytes(), err
+}
+
+// checkCost refuses a picture that would take too much memory or time: any device may have sent it.
+// Bytes that only look like a marker count as one.
+func checkCost(whole []byte, size image.Config, width int) error {
+	const progressive, startOfScan = "\xff\xc2", "\xff\xda"
+	most := int64(maxDecodedPixels)
+	if bytes.Contains(whole, []byte(progressive)) || size.ColorModel != color.YCbCrModel && size.ColorModel != color.GrayModel {
+		most = maxCostlyPixels
+	}
+	switch pixels := int64(size.Width) * int64(size.Height); {
+	case pixels == 0 || pixels > most:
+		return fmt.Errorf("it has %d x %d pixels", size.Width, size.Height)
+	case bytes.Count(whole, []byte(startOfScan)) > maxScans:
+		return fmt.Errorf("it has more than %d scans", maxScans)
+	case size.Height*width/size.Width*width > maxThumbnailPixels:
+		return fmt.Errorf("it is too high for a width of %d", width)
+	}
+	return nil
 }
 
 // scaled is a picture at a smaller width.

@@ -24,6 +24,9 @@ import (
 // Rows is how many readings the gateway writes into the page.
 const Rows = 50
 
+// maxValue is how many bytes of a value it writes.
+const maxValue = 256
+
 // Page is what the gateway writes of the page itself.
 type Page struct {
 	language.Language
@@ -138,5 +141,8 @@ func Open(name string) (f File, ok bool) {
 
 // ReadingOf is a row for a reading, whose value is given as text.
 func ReadingOf(r *fsm.Reading, value string) Reading {
+	if len(value) > maxValue {
+		value = strings.ToValidUTF8(value[:maxValue], "") + "…"
+	}
 	return Reading{Device: r.Device, Resource: r.Resource, Value: value, Unit: r.Unit, Received: time.UnixMicro(r.Received)}
 }

@@ -13,6 +13,12 @@ import (
 // rowsPerSeries is how many new rows are gone through in the time that it takes to look one series up.
 const rowsPerSeries = 32
 
+// Latest readings that are given at once end with the one that reaches a bound.
+const (
+	maxLatestBytes = 1 << 20 // of texts and data
+	maxLatestOf    = 1 << 14 // resources of one device
+)
+
 // LatestQuery asks for the latest readings of series, by device, then resource.
 type LatestQuery struct {
 	Filter fsm.Filter
@@ -45,6 +51,7 @@ func (v *View) LatestPage(q LatestQuery) (page Page, err error) {
 			return compareNames(name, from) <= 0 || compareNames(name, to) > 0
 		}))
 	}
+	held := 0
 	for name := range names {
 		if !q.Filter.Match(name) || !hasWords(name, q.Words) {
 			continue
@@ -53,12 +60,12 @@ func (v *View) LatestPage(q LatestQuery) (page Page, err error) {
 		if x.Seq <= q.After {
 			continue
 		}
-		if len(page.Readings) == q.Limit {
-			last := &page.Readings[q.Limit-1]
+		if len(page.Readings) == q.Limit || held >= maxLatestBytes {
+			last := &page.Readings[len(page.Readings)-1]
 			page.Next = last.Device + "/" + last.Resource
 			break
 		}
-		page.Readings = append(page.Readings, x)
+		page.Readings, held = append(page.Readings, x), held+payload(&x.Value)
 	}
 	return page, nil
 }

@@ -31,17 +31,27 @@ func (v *View) Latest(device, resource string) (x fsm.Reading, ok bool) {
 	return x, ok
 }
 
-// LatestOf is the latest reading of each resource of a device, by resource.
-func (v *View) LatestOf(device string) []fsm.Reading {
-	var list []fsm.Reading
+// LatestOf is the latest reading of each resource of a device, by resource, up to maxLatestOf and
+// maxLatestBytes.
+func (v *View) LatestOf(device string) (list []fsm.Reading) {
+	var resources []string
 	v.read(func(s *fsm.State) {
 		for id := range s.SeriesOf(device) {
+			resources = append(resources, s.SeriesName(id).Resource)
+		}
+	})
+	sort.Strings(resources)
+	v.read(func(s *fsm.State) {
+		for i, held := 0, 0; i < len(resources) && len(list) < maxLatestOf && held < maxLatestBytes; i++ {
+			id, known := s.Series(device, resources[i])
+			if !known {
+				continue
+			}
 			if x, ok := s.Latest(id); ok {
-				list = append(list, x)
+				list, held = append(list, x), held+payload(&x.Value)
 			}
 		}
 	})
-	sort.Slice(list, func(i, j int) bool { return list[i].Resource < list[j].Resource })
 	return list
 }
 
