@@ -466,3 +466,29 @@ func TestAFailedHandshakeIsNotedForItsDevice(t *testing.T) {
 	}
 	wait("stranger", "skerry device add")
 }
+
+func TestADeviceReadsNothingPrivateOfOthers(t *testing.T) {
+	s := newStore(t)
+	s.register(t, "pump-7", "tank-*")
+	d := enter(t, s.serve(t, everyDoor(t)), "pump-7")
+	for _, c := range []struct {
+		path    []string
+		picture bool
+		want    message.Code // NotFound where it may look
+	}{
+		{[]string{"d", "pump-7", "desired"}, false, message.NotFound},
+		{[]string{"d", "tank-1", "desired"}, false, message.NotFound},
+		{[]string{"d", "pump-8", "desired"}, false, message.Forbidden},
+		{[]string{"d", "pump-8", "reported"}, false, message.NotFound},
+		{[]string{"r", "pump-8", "temperature"}, false, message.NotFound},
+		{[]string{"r", "pump-7", "motion"}, true, message.NotFound},
+		{[]string{"r", "gate", "motion"}, true, message.Forbidden},
+		{[]string{"r", "skerry", "changes"}, false, message.Forbidden},
+		{[]string{"r", "skerry"}, false, message.Forbidden},
+	} {
+		in := client.Request{Method: message.GET, Path: c.path, Choosy: c.picture, Accept: message.FormatJPEG}
+		if m := d.ask(in); m.Code != c.want {
+			t.Errorf("%v: got %v %q, want %v", c.path, m.Code, m.Payload, c.want)
+		}
+	}
+}

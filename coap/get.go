@@ -43,6 +43,9 @@ func (d *desk) get(ctx context.Context, q *call) (*reply, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := q.mayRead(&g); err != nil {
+		return nil, err
+	}
 	if further := d.resume(q); further != nil {
 		return further, nil
 	}

@@ -74,6 +74,17 @@ func (q *call) mayWrite(device string) error {
 	return refusal.New(message.Forbidden, "%s may not write as %s: post under your own name, or have the operator allow it", s.device, device)
 }
 
+// mayRead keeps from a device that proved who it is what one stolen key is not to show: who
+// changed the site, and the pictures and desired documents of names that it may not write.
+func (q *call) mayRead(g *read) error {
+	s := q.from.session
+	private := g.device == fsm.SiteDevice || g.place == atDesired || g.place == atSeries && g.choosy && g.accept == message.FormatJPEG
+	if !private || s == nil || s.pass == nil || q.mayWrite(g.device) == nil {
+		return nil
+	}
+	return refusal.New(message.Forbidden, "%s may not read this of %s: ask under a name that you may write", s.device, g.device)
+}
+
 // scheme is what a session's messages come over; none is plain UDP.
 func (s *session) scheme() string {
 	switch {
