@@ -73,13 +73,13 @@ func sameColumns(a, b string) bool {
 	return json.Unmarshal([]byte(a), &x) == nil && json.Unmarshal([]byte(b), &y) == nil && reflect.DeepEqual(x, y)
 }
 
-// says is who made a commit and what for.
+// says is who made a commit and what for. It is cut short, as it goes into reports and alerts.
 func (c *Commit) says() string {
 	operation, engine := "a change", "another program"
 	if c.Info != nil {
 		operation, engine = cmp.Or(c.Info.Operation, operation), cmp.Or(c.Info.EngineInfo, engine)
 	}
-	return fmt.Sprintf("%s by %s", operation, engine)
+	return fmt.Sprintf("%.40s by %.70s", operation, engine)
 }
 
 // Clean reports that nothing is left of the changes.
