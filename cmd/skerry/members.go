@@ -4,10 +4,12 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"github.com/urfave/cli/v2"
 
 	"skerry/api"
+	"skerry/cluster"
 )
 
 func membersCommand() *cli.Command {
@@ -47,6 +49,12 @@ func membersRemove(ctx context.Context, c *call) (any, func(*table), error) {
 	}
 	stolen := c.Bool("stolen")
 	what := name + " would be removed from the site for good" + goOn(name, list)
+	done := name + " is removed, and the keys and tokens that it knew count no more."
+	if stolen && !slices.ContainsFunc(list, func(m cluster.Member) bool { return m.Name == name }) {
+		// It was removed before, or its name is mistyped: then the thief gets the new keys too.
+		what = name + " is no member, so no gateway would be removed, and all in skerry members would get the new keys"
+		done = "Keys and tokens are replaced, but no gateway was removed: " + name + " is no member. If skerry members shows the stolen one, do this again with that name."
+	}
 	if stolen {
 		what += "; all operators would have to log in again"
 	}
@@ -58,16 +66,17 @@ func membersRemove(ctx context.Context, c *call) (any, func(*table), error) {
 		return removed, says("%s is removed", name), err
 	}
 	return removed, func(t *table) {
-		t.line(name + " is removed, and the keys and tokens that it knew count no more.")
+		t.line(done)
 		recoveryRows(t, removed.Recovery)
 		t.line("Keep the old one for the files that were made before. Still to do:")
 		t.line("")
 		t.line("- log in again: sudo skerry token create --role admin on a gateway, skerry login where you work")
 		if removed.Exposed > 0 {
-			t.line(fmt.Sprintf("- %d devices have keys that were on its disk, and are taken until they are replaced: skerry device key DEVICE", removed.Exposed))
+			t.line(fmt.Sprintf("- %d devices have keys that were on its disk, and are taken until they are replaced: skerry device key DEVICE --overlap 0", removed.Exposed))
 		}
 		t.line("- whoever had it may have let in others: remove gateways in skerry members that you do not know, with --stolen too")
-		t.line("- what its skerry.toml names: the password of the bucket, those of cameras, its own certificates")
+		t.line("- what its skerry.toml names: the password of the bucket, those of cameras, the webhook, its own certificates")
+		t.line("- delete the site's old certificate from browsers and phones that trust it")
 	}, err
 }
 
