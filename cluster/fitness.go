@@ -55,7 +55,7 @@ func (l *leadership) leaveLead(ctx context.Context, f *fitness, list []survey.An
 
 // handOn hands the lead to a voter that has what this one lacks.
 func (l *leadership) handOn(ctx context.Context, to raft.ServerID, lacks string) {
-	l.log.Info("hands the lead to a node that has what this one lacks", "lacks", lacks, "node", transport.NodeName(to))
+	l.log.Info("hands the lead to a node that has what this one lacks", "lacks", lacks, "peer", transport.NodeName(to))
 	if err := l.handover.handLeadOn(ctx, to); err != nil {
 		l.log.Warn("the lead was not handed on", "err", err)
 	}

@@ -81,7 +81,7 @@ func (n *Node) letInHere(ctx context.Context, c Newcomer) (w Welcome, err error)
 	if err := l.enter(now, s); err != nil {
 		return w, err
 	}
-	l.log.Info("a gateway enters the site", "node", transport.NodeName(s.ID), "id", s.ID, "address", s.Address)
+	l.log.Info("a gateway enters the site", "peer", transport.NodeName(s.ID), "id", s.ID, "address", s.Address)
 	return l.Welcome(), nil
 }
 

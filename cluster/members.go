@@ -73,7 +73,7 @@ func (l *leadership) reviseMember(ctx context.Context, now []raft.Server, p goss
 		s = now[j]
 		s.Address = raft.ServerAddress("nowhere:" + s.ID)
 	} else {
-		l.log.Info("a node moved", "node", p.Name, "address", s.Address)
+		l.log.Info("a node moved", "peer", p.Name, "address", s.Address)
 	}
 	return true, l.revise(now, func() raft.IndexFuture { return l.set(s) })
 }
@@ -98,13 +98,13 @@ func (l *leadership) addMember(ctx context.Context, now []raft.Server, s raft.Se
 	case r.Log: // it was removed: see judgePlace
 		return false, nil
 	case i < 0:
-		l.log.Info("adds a node", "node", name, "id", s.ID)
+		l.log.Info("adds a node", "peer", name, "id", s.ID)
 		return true, l.revise(now, func() raft.IndexFuture { return l.set(s) })
 	}
 	if err := l.mayRemove(now, now[i].ID); err != nil {
 		return false, err
 	}
-	l.log.Info("replaces a server that came back as another", "node", name, "was", now[i].ID, "id", s.ID)
+	l.log.Info("replaces a server that came back as another", "peer", name, "was", now[i].ID, "id", s.ID)
 	return true, l.revise(now, func() raft.IndexFuture { return l.replace(now[i].ID, s) })
 }
 

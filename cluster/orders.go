@@ -130,7 +130,7 @@ func (l *leadership) removeMember(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	l.log.Info("removes a node, as an operator wants it", "node", name, "id", s.ID)
+	l.log.Info("removes a node, as an operator wants it", "peer", name, "id", s.ID)
 	return l.removeServer(ctx, s.ID)
 }
 

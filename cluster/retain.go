@@ -92,7 +92,7 @@ func (l *leadership) spare(ctx context.Context, reports []survey.Answer) error {
 			if cmd.Before == 0 {
 				said = "a node has room again and keeps all copies"
 			}
-			l.log.Info(said, "node", transport.NodeName(h.Server.ID), "stream", s, "before", cmd.Before)
+			l.log.Info(said, "peer", transport.NodeName(h.Server.ID), "stream", s, "before", cmd.Before)
 			return nil // one at a time: the next is judged by the state after it
 		}
 	}

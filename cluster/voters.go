@@ -181,11 +181,11 @@ func (l *leadership) allKnow(ctx context.Context, servers []raft.Server) bool {
 func (l *leadership) changeVote(server raft.Server, s standing) raft.IndexFuture {
 	name := transport.NodeName(s.id)
 	if !s.votes {
-		l.log.Info("a node becomes a voter", "node", name, "id", s.id)
+		l.log.Info("a node becomes a voter", "peer", name, "id", s.id)
 		server.Suffrage = raft.Voter
 		return l.set(server)
 	}
-	l.log.Info("a node loses its vote", "node", name, "id", s.id, "alive", s.alive, "by an operator", s.demoted)
+	l.log.Info("a node loses its vote", "peer", name, "id", s.id, "alive", s.alive, "by an operator", s.demoted)
 	return l.raft.DemoteVoter(s.id, 0, memberTimeout)
 }
 
