@@ -22,7 +22,7 @@ import (
 var (
 	errDiffers = errors.New("the state of this node differs from that of a majority")
 	// ErrDiverged: the states of the nodes differ and no majority has the same.
-	ErrDiverged = errors.New("the states of the nodes differ, and no majority has the same one: nothing is shipped to the bucket; keep all data directories, compare skerry status of all nodes, and restore the site from its bucket or a snapshot")
+	ErrDiverged = errors.New("the states of the nodes differ, and no majority has the same one: nothing is shipped to the bucket; keep all data directories, compare skerry status of all nodes, and restore the site from a snapshot file")
 )
 
 // compareDigests tells the servers what a comparison of their digests found.

@@ -173,7 +173,7 @@ func TestANodeThatLostItsSnapshotsSaysWhatToDo(t *testing.T) {
 		}
 		l.stop()
 		l.remove(snapshotFiles)
-		if err := l.open(); err == nil || !strings.Contains(err.Error(), "restore the site from its bucket") {
+		if err := l.open(); err == nil || !strings.Contains(err.Error(), "restore the site from a snapshot file") {
 			t.Errorf("err = %v, want the advice to restore the only node of a site", err)
 		}
 	})
@@ -187,7 +187,7 @@ func TestANodeThatLostItsLogDoesNotComeBackUnderItsIdentity(t *testing.T) {
 		l.post(1)
 		l.stop()
 		l.remove("raft/")
-		if err := l.open(); err == nil || !strings.Contains(err.Error(), "restore the site from its bucket") {
+		if err := l.open(); err == nil || !strings.Contains(err.Error(), "restore the site from a snapshot file") {
 			t.Errorf("err = %v, want the advice to restore the only node of a site", err)
 			l.stop()
 		}

@@ -61,7 +61,7 @@ func TestTheOnlyServerWithoutIdentityIsRefusedAndNotTouched(t *testing.T) {
 	}
 	rotAll(t, d, "identity")
 	before := strings.Join(d.Names(""), " ")
-	wantRefused(t, inMemory(d), "move the directory away and restore the site from its bucket or a snapshot")
+	wantRefused(t, inMemory(d), "move the directory away and restore the site from a snapshot file")
 	if after := strings.Join(d.Names(""), " "); after != before {
 		t.Errorf("the files are %s, and were %s", after, before)
 	}

@@ -68,7 +68,7 @@ func TestADataDirectoryOfAnotherIsRefusedWithWhatToDo(t *testing.T) {
 		{"damaged", `{"format":1,"site":"de`,
 			"does not say any more whose it is"},
 		{"damaged, with advice", "\x00\x00",
-			"move the directory away and restore the site from its bucket or a snapshot"},
+			"move the directory away and restore the site from a snapshot file"},
 		{"of a size that it never has", strings.Repeat(" ", 1<<20), "too large"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -31,7 +31,7 @@ var errStaysOut = errors.New("it was replaced several times and stays out for a 
 // only voter of a site is not marked: nobody could bring its data back.
 func (a *admission) quarantine(reason error) error {
 	if a.onlyVoter() {
-		return fmt.Errorf("%w: this is the only node of its site with a vote, so nobody can bring its data back: move the directory away and restore the site from its bucket or a snapshot", reason)
+		return fmt.Errorf("%w: this is the only node of its site with a vote, so nobody can bring its data back: move the directory away and restore the site from a snapshot file", reason)
 	}
 	faulty := !errors.Is(reason, errRemoved)
 	if err := a.id.Mark(reason, faulty, a.cfg.Seams.Wall()); err != nil {

@@ -169,7 +169,7 @@ func (j *judge) diverged() {
 	j.add(Harmed, Reason{
 		Code: "diverged", Text: say("the gateways do not agree on what is stored"),
 		Detail: say("No majority has the same state, so nothing is shipped to the bucket."),
-		Do:     say("Keep all data directories, compare digest in skerry status -o json of each gateway, and restore the site from its bucket or a snapshot."),
+		Do:     say("Keep all data directories, compare digest in skerry status -o json of each gateway, and restore the site from a snapshot file."),
 	})
 }
 

@@ -195,7 +195,7 @@ gw-1: no bucket`},
 		{"states differ", 3, func(_ *health.Site, r []*health.Report) { r[0].Diverged, r[1].Diverged = true, true }, `
 harmed: plant-1 works, but the gateways do not agree on what is stored: 3 of 3 gateways, gw-1 leads, 1,204 readings/s, bucket 12 s behind
 - [diverged] the gateways do not agree on what is stored. No majority has the same state, so nothing is shipped to the bucket.
-  Keep all data directories, compare digest in skerry status -o json of each gateway, and restore the site from its bucket or a snapshot.
+  Keep all data directories, compare digest in skerry status -o json of each gateway, and restore the site from a snapshot file.
 gw-1: state differs
 gw-2: state differs`},
 		{"a gateway recovers", 3, func(_ *health.Site, r []*health.Report) {
