@@ -180,7 +180,10 @@ func (l *leadership) takeOut(ctx context.Context, id raft.ServerID) error {
 // get one first.
 func (l *leadership) mayLose(ctx context.Context, servers []raft.Server, id raft.ServerID) (heir *raft.Server, err error) {
 	if slices.ContainsFunc(servers, func(s raft.Server) bool { return s.ID != id && s.Suffrage == raft.Voter }) {
-		return nil, l.mayRemove(servers, id)
+		if err := l.mayRemove(servers, id); err != nil {
+			return nil, err
+		}
+		return nil, l.majorityAnswers(ctx, servers, id)
 	}
 	demoted := l.demoted()
 	for _, s := range servers {
@@ -190,6 +193,31 @@ func (l *leadership) mayLose(ctx context.Context, servers []raft.Server, id raft
 		}
 	}
 	return nil, fmt.Errorf("%w: %s has the only vote, and no other node is up that may have one and has all data: add or promote one first, or wait until it has all", ErrNoMajority, transport.NodeName(id))
+}
+
+// majorityAnswers is nil where most of the voters without one server answer now. Gossip takes
+// seconds to notice a death, and raft goes by a new configuration at once: without a majority in
+// it, nobody can take it back.
+func (l *leadership) majorityAnswers(ctx context.Context, servers []raft.Server, without raft.ServerID) error {
+	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
+	defer cancel()
+	stay := slices.DeleteFunc(slices.Clone(servers), func(s raft.Server) bool { return s.ID == without || s.Suffrage != raft.Voter })
+	answers := askAll(l.reads.jobs, stay, func(s raft.Server) (err error) {
+		if s.ID != l.id.ID {
+			_, err = l.peers.request(ctx, peerOf(s), callTerm, nil)
+		}
+		return err
+	})
+	up := 0
+	for err := range answers {
+		if err == nil {
+			up++
+		}
+		if up >= majority(len(stay)) {
+			return nil
+		}
+	}
+	return fmt.Errorf("%w: of the %d voters that would stay %d answer: bring the others back first", ErrNoMajority, len(stay), up)
 }
 
 // setVote is SetVote where this node leads. The duty does what follows from it.

@@ -254,3 +254,17 @@ func TestTheOnlyVoterOfTwoLeavesAndTheOtherGoesOn(t *testing.T) {
 		heir.MustPropose(clustertest.Reading(t, "pump-7", "temperature", 1, 1))
 	})
 }
+
+func TestAVoterThatFailedJustNowCountsForNoMajority(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := clustertest.Open(t, 3, nil)
+		wantVotes(t, s, "n1", "n2", "n3")
+		lead, others := s.Leader(), s.Followers()
+		s.Network.Isolate(others[0].Address, true) // gossip has not noticed
+		defer s.Network.Isolate(others[0].Address, false)
+		if err := lead.RemoveMember(t.Context(), others[1].Name); !errors.Is(err, cluster.ErrNoMajority) {
+			t.Fatalf("remove one of two that answer: %v, want ErrNoMajority", err)
+		}
+		lead.MustPropose(clustertest.Reading(t, "pump-7", "temperature", 1, 1))
+	})
+}
