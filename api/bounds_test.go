@@ -33,7 +33,7 @@ func TestAHeaderHasFewLinesAndABodyAnyNumber(t *testing.T) {
 		}
 	}
 	s.url = strings.Replace(s.url, "https:", "http:", 1)
-	if got := s.get("/"); got.StatusCode != http.StatusBadRequest || !bytes.Contains(got.body, []byte("HTTPS")) {
+	if got := s.get("/v1/status"); got.StatusCode != http.StatusBadRequest || !bytes.Contains(got.body, []byte("HTTPS")) {
 		t.Errorf("without TLS: %d %q, want to be told of HTTPS", got.StatusCode, got.body)
 	}
 }

@@ -59,7 +59,7 @@ func Listen(addr string, proof *tls.Config, h http.Handler, log *slog.Logger) (*
 	if proof != nil {
 		proof = proof.Clone()
 		proof.NextProtos = []string{"http/1.1"}
-		l = tlsListener{l, proof}
+		l = tlsListener{redirecting{l}, proof}
 	}
 	return newServer(l, h, log), nil
 }
