@@ -49,8 +49,11 @@ func bucketHealth(s *cloudsync.Status, ages cloudsync.Ages) *health.Bucket {
 // leadersBucket is what keeps the leader from shipping.
 func (p *parts) leadersBucket(ctx context.Context) (why string, stopped bool) {
 	r, err := p.node.LeaderHealth(ctx)
-	if err != nil || r.Parts.Bucket == nil {
+	if err != nil {
 		return "", false
+	}
+	if r.Parts.Bucket == nil {
+		return "the gateway that leads knows of no bucket: start it with the same --cloud as the others", true
 	}
 	return r.Parts.Bucket.Failure, r.Parts.Bucket.Stopped
 }
