@@ -60,7 +60,11 @@ func newApp(stdout, stderr io.Writer) *cli.App {
 func complete(c *cli.Command) {
 	c.HideHelpCommand = true
 	c.OnUsageError = badFlags
-	if len(c.Subcommands) == 0 || c.Action != nil {
+	if c.Name == "ls" {
+		c.Aliases = []string{"list"}
+	}
+	// The agent asks nobody: it would seem that --addr is where it listens, and that --token has it join.
+	if c.Name != "agent" && (len(c.Subcommands) == 0 || c.Action != nil) {
 		c.Flags = append(c.Flags, globalFlags()...)
 	}
 	if len(c.Subcommands) > 0 && c.Action == nil {

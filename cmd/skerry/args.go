@@ -11,13 +11,14 @@ import (
 // arrange puts a command line into the order package flag can parse: the
 // program, the command's words, its flags, "--", its operands. So flags may
 // stand before the command and after its operands, and a negative number is an
-// operand and not a flag.
+// operand and not a flag. Where help is asked for, only the command's words count.
 func arrange(app *cli.App, args []string) []string {
 	if len(args) == 0 {
 		return args
 	}
 	words := args[:1:1]
 	var flags, rest []string
+	help := false
 	known, commands := []cli.Flag(nil), app.Commands
 	args = args[1:]
 	for len(args) > 0 {
@@ -27,6 +28,8 @@ func arrange(app *cli.App, args []string) []string {
 		case arg == "--":
 			rest = append(rest, args...)
 			args = nil
+		case arg == "--help", arg == "-h", arg == "help" && len(commands) > 0:
+			help = true
 		case isFlag(arg):
 			flags = append(flags, arg)
 			if takesNext(arg, known, app.Flags) && len(args) > 0 {
@@ -42,6 +45,9 @@ func arrange(app *cli.App, args []string) []string {
 			words = append(words, arg)
 			known, commands = cmd.Flags, cmd.Subcommands
 		}
+	}
+	if help {
+		return append(words, "--help")
 	}
 	words = append(words, flags...)
 	if len(rest) == 0 {

@@ -37,7 +37,7 @@ func exportCommand() *cli.Command {
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "file", Usage: "write `FILE`, which is complete or not there (default: standard output)"},
 			&cli.Uint64Flag{Name: "after", Usage: "begin after `SEQ`"},
-			&cli.StringFlag{Name: "from", Usage: "first `TIME`, RFC 3339 or Unix seconds"},
+			&cli.StringFlag{Name: "from", Usage: "first `TIME`: " + boundForms},
 			&cli.StringFlag{Name: "to", Usage: "`TIME` to stop before"},
 			consistencyFlag(),
 		},

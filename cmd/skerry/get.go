@@ -31,11 +31,11 @@ func getCommand() *cli.Command {
 			"DEVICE and RESOURCE are patterns: * stands for any characters, '/' too, ? for one. Quote them for the\n" +
 			"shell. A device with a '/' in its name ends with one more. -o takes table, json and csv.",
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "from", Usage: "first `TIME`, RFC 3339 or Unix seconds"},
+			&cli.StringFlag{Name: "from", Usage: "first `TIME`: " + boundForms},
 			&cli.StringFlag{Name: "to", Usage: "`TIME` to stop before"},
 			&cli.IntFlag{Name: "limit", Usage: "print at most `N` readings (default: all)"},
 			&cli.StringFlag{Name: "order", Value: "asc", Usage: "asc, or desc for the newest first"},
-			&cli.StringFlag{Name: "step", Usage: "print one value for each window of this `DURATION`: 30s, 5m, 24h"},
+			&cli.StringFlag{Name: "step", Usage: "print one value for each window of this `DURATION`: 30s, 5m, 1d"},
 			&cli.StringFlag{Name: "agg", Value: "avg", Usage: "what it is of the readings in the window: min, max, avg, count, last, or the increase of a counter"},
 			consistencyFlag(),
 		},
@@ -94,7 +94,7 @@ func rangeQuery(c *cli.Context) (query url.Values, ranged bool, err error) {
 		if !c.IsSet(name) {
 			continue
 		}
-		t, err := parseTime(name, c.String(name))
+		t, err := parseBound(name, c.String(name))
 		if err != nil {
 			return nil, false, err
 		}

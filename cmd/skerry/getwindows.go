@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/url"
 	"strconv"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -15,6 +16,11 @@ import (
 
 // printWindows prints a series' windows, page after page.
 func printWindows(c *cli.Context, node *client.Client, device, resource string, query url.Values) error {
+	if step := query.Get("step"); strings.HasSuffix(step, "d") { // a node knows no days
+		if seconds, err := parseAge(step); err == nil {
+			query.Set("step", strconv.FormatFloat(seconds, 'f', -1, 64))
+		}
+	}
 	cells := csv.NewWriter(c.App.Writer)
 	line := func(w *api.Window) error {
 		return cells.Write([]string{w.Time.String(), strconv.Itoa(w.Count), w.Printed(), w.Unit})

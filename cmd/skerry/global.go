@@ -23,7 +23,7 @@ const (
 // globalFlags are taken by every command, before and after its words.
 func globalFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "addr", Category: "Global", EnvVars: []string{"SKERRY_ADDR"}, Usage: "HTTPS `URL` of a node, http:// where it runs with --dev, or unix:/path of its socket; or several with commas between them: where one does not answer the next is asked (default: this machine's node for root, else the gateways of skerry login, else " + defaultAddr + ")"},
+		&cli.StringFlag{Name: "addr", Category: "Global", EnvVars: []string{"SKERRY_ADDR"}, Usage: "name, address or HTTPS `URL` of a node, http:// where it runs with --dev, or unix:/path of its socket; or several with commas between them: where one does not answer the next is asked (default: this machine's node for root, else the gateways of skerry login, else " + defaultAddr + ")"},
 		&cli.StringFlag{Name: "token", Category: "Global", EnvVars: []string{"SKERRY_TOKEN"}, Usage: "`TOKEN` that says who asks, and which site is to answer (default: that of skerry login)"},
 		&cli.StringFlag{Name: "token-file", Category: "Global", EnvVars: []string{"SKERRY_TOKEN_FILE"}, Usage: "`FILE` with the token"},
 		&cli.StringFlag{Name: "ca", Category: "Global", EnvVars: []string{"SKERRY_CA"}, Usage: "PEM `FILE` of the authority that signed the node's certificate, where that is not the site"},
@@ -67,9 +67,9 @@ func clientConfig(c *cli.Context) (client.Config, error) {
 	if err != nil {
 		return client.Config{}, err
 	}
-	cfg := client.Config{Addr: c.String("addr"), Token: token, CAFile: c.String("ca")}
+	cfg := client.Config{Addr: gatewayURLs(c.String("addr")), Token: token, CAFile: c.String("ca")}
 	if token != "" || cfg.CAFile != "" {
-		cfg.Addr = cmp.Or(cfg.Addr, defaultAddr)
+		cfg.Addr = cmp.Or(cfg.Addr, gatewaysFor(token), defaultAddr)
 		return cfg, nil
 	}
 	login, err := readLogin()

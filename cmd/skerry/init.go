@@ -22,6 +22,8 @@ const (
 	// startPatience is how long a gateway may take to start after it entered a site.
 	startPatience = 2 * time.Minute
 	startEvery    = 200 * time.Millisecond
+	// agentPatience is how long an agent may take to open or close its socket.
+	agentPatience = 3 * time.Second
 )
 
 func initCommand() *cli.Command {
@@ -64,6 +66,20 @@ func atHome(do func(ctx context.Context, c *call) (v any, rows func(*table), err
 	}
 }
 
+// awaitAgent waits a moment until the agent's answer is as wanted. A script types the next
+// command sooner than an agent starts.
+func awaitAgent(ctx context.Context, c *call, wanted func(state string, err error) bool) {
+	for end := time.Now().Add(agentPatience); time.Now().Before(end) && ctx.Err() == nil; {
+		if s, err := c.node.Status(ctx); wanted(s.State, err) {
+			return
+		}
+		_ = sleep(ctx, startEvery, nil) // an error is ctx's
+	}
+}
+
+// listens tells awaitAgent that somebody is at the socket.
+func listens(_ string, err error) bool { return !errors.Is(err, client.ErrNoNode) }
+
 // notYet is nil where the agent of this machine is in no site.
 func notYet(ctx context.Context, c *call) error {
 	s, err := c.node.Status(ctx)
@@ -83,6 +99,7 @@ func begin(ctx context.Context, c *call) (any, func(*table), error) {
 	if site == "" {
 		return nil, nil, usagef("--site is missing: give the site a name, as skerry init --site plant-1")
 	}
+	awaitAgent(ctx, c, listens)
 	if err := notYet(ctx, c); err != nil {
 		return nil, nil, err
 	}
@@ -174,10 +191,11 @@ func join(ctx context.Context, c *call) (any, func(*table), error) {
 	if _, err := typedToken(c.names); err != nil { // before anything is set aside
 		return nil, nil, err
 	}
+	awaitAgent(ctx, c, listens)
 	if err := vacated(ctx, c); err != nil {
 		return nil, nil, err
 	}
-	joined, err := c.node.Join(ctx, c.names[0], c.names[1])
+	joined, err := c.node.Join(ctx, strings.TrimSuffix(strings.TrimPrefix(c.names[0], "https://"), "/"), c.names[1])
 	if err != nil {
 		return nil, nil, err
 	}

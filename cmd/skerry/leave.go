@@ -8,6 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"skerry/cluster"
+	"skerry/cmd/skerry/enroll"
 )
 
 func leaveCommand() *cli.Command {
@@ -41,7 +42,12 @@ func leave(ctx context.Context, c *call) (any, func(*table), error) {
 	if err := confirm(c.Context, what+goOn(s.Node, members)); err != nil {
 		return nil, nil, err
 	}
-	return map[string]string{"left": s.Node}, says("%s leaves site %s", s.Node, s.Site), c.node.Leave(ctx)
+	if err := c.node.Leave(ctx); err != nil {
+		return nil, nil, err
+	}
+	// Until it has stopped, skerry join would be told that it is in a site.
+	awaitAgent(ctx, c, func(state string, err error) bool { return err != nil || state == enroll.Empty })
+	return map[string]string{"left": s.Node}, says("%s leaves site %s", s.Node, s.Site), nil
 }
 
 // goOn says who is left without a node, and how safe that is.

@@ -88,8 +88,13 @@ func logIn(c *cli.Context) error {
 	if err != nil {
 		return fmt.Errorf("you are logged in to %s, but its certificate for browsers could not be kept: %w", in.Site, err)
 	}
+	page := at
+	if len(in.Gateways) > 0 { // the certificate counts for an address, and not for every name
+		page = in.Gateways[0]
+	}
 	return show(c, in, func(t *table) {
 		t.line(fmt.Sprintf("you are logged in to %s as %s, role %s", in.Site, in.Name, in.Role))
+		t.line("its page is at " + page)
 		t.line("its certificate, for browsers and phones, is " + certFile)
 	})
 }
@@ -117,6 +122,30 @@ func gatewayURL(gateway string) string {
 		return "https://" + gateway + ":" + httpPort
 	}
 	return "https://" + gateway
+}
+
+// gatewayURLs is gatewayURL of a list with commas, which may have sockets too.
+func gatewayURLs(list string) string {
+	all := strings.Split(list, ",")
+	for i, at := range all {
+		if at = strings.TrimSpace(at); at != "" && !strings.HasPrefix(at, "unix:") {
+			all[i] = gatewayURL(at)
+		}
+	}
+	return strings.Join(all, ",")
+}
+
+// gatewaysFor lists the gateways of the login, with commas, where a token is of the same site.
+func gatewaysFor(token string) string {
+	l, _ := readLogin() // who gives a token needs none
+	own, err := pki.ParseToken(l.Token)
+	if err != nil {
+		return ""
+	}
+	if given, err := pki.ParseToken(token); err != nil || given.Site != own.Site {
+		return ""
+	}
+	return strings.Join(l.Gateways, ",")
 }
 
 // whoIsHere names the user and the machine, as anna@laptop.
@@ -147,18 +176,22 @@ func meet(ctx context.Context, c *call) {
 }
 
 // doorsOf is the URLs of the members' doors, and those of old that have a name: it outlives
-// addresses. It is old where no door is known.
+// addresses. A member whose door is not known, as one that is down, keeps its old one. It is old
+// where no door is known.
 func doorsOf(members []cluster.Member, old []string) (now []string) {
+	unknown := map[string]bool{} // by host
 	for i := range members {
 		if at, ok := outside(members[i].HTTP, members[i].Address); ok {
 			now = append(now, "https://"+at)
+		} else if host, _, err := net.SplitHostPort(members[i].Address); err == nil {
+			unknown[host] = true
 		}
 	}
 	if now == nil {
 		return old
 	}
 	for _, at := range old {
-		if u, err := url.Parse(at); err == nil && net.ParseIP(u.Hostname()) == nil {
+		if u, err := url.Parse(at); err == nil && !slices.Contains(now, at) && (net.ParseIP(u.Hostname()) == nil || unknown[u.Hostname()]) {
 			now = append(now, at)
 		}
 	}

@@ -11,6 +11,8 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
+
+	"github.com/urfave/cli/v2"
 )
 
 // version is set by the linker.
@@ -24,6 +26,7 @@ func run() int {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, stop)
+	cli.FlagStringer = flagHelp
 	app := newApp(os.Stdout, os.Stderr)
 	err := app.RunContext(ctx, arrange(app, os.Args))
 	if err != nil {

@@ -90,7 +90,7 @@ func membersPromote(ctx context.Context, c *call) (any, func(*table), error) {
 
 func leadCommand() *cli.Command {
 	return &cli.Command{
-		Name: "lead", Usage: "say which node leads",
+		Name: "lead", Usage: "have another node lead",
 		Subcommands: []*cli.Command{{
 			Name: "transfer", Usage: "give the lead to a node, or to any other", ArgsUsage: "[NODE]",
 			Description: "It returns when that node leads, or says why it does not.",

@@ -46,7 +46,7 @@ func postCommand() *cli.Command {
 		Usage:     "post one reading, until it is stored",
 		ArgsUsage: "DEVICE/RESOURCE VALUE",
 		Description: "Who is logged in, and root on a gateway, posts to the gateways that other commands ask. With --to,\n" +
-			"with --file and without a login it goes over plain CoAP, which a gateway takes only where --coap is\n" +
+			"which --file needs, and without a login it goes over plain CoAP, which a gateway takes only where --coap is\n" +
 			"open. There it is posted again, to one node of --to after the other, until it is stored, refused, or\n" +
 			"--timeout is over. It is stored once however often it goes out: by its --time, by its --id, or\n" +
 			"by an id made up here.",
@@ -105,10 +105,13 @@ func post(c *cli.Context) error {
 	ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
 	defer cancel()
 	began := time.Now()
-	if known := cfg.Token != "" || strings.HasPrefix(cfg.Addr, "unix:"); known && c.String("to") == "" && c.Path("file") == "" {
-		err = p.hand(ctx, c, given[1])
-	} else {
+	switch known := cfg.Token != "" || strings.HasPrefix(cfg.Addr, "unix:"); {
+	case !known || c.String("to") != "":
 		err = p.deliver(ctx, targets, request, c.App.ErrWriter)
+	case c.Path("file") != "":
+		err = usagef("a file goes over plain CoAP only: give --to coap://GATEWAY, of one that runs with --coap, or send it as a device with a key does (skerry device add)")
+	default:
+		err = p.hand(ctx, c, given[1])
 	}
 	p.Millis = math.Round(float64(time.Since(began).Microseconds())) / 1000
 	if err != nil {
@@ -238,6 +241,9 @@ func (p *posting) deliver(ctx context.Context, targets []string, r client.Reques
 			if response.MaxAge > 0 {
 				pause = min(response.MaxAge, longestPause)
 			}
+		}
+		if p.Tries == 1 && p.Code == "" && len(targets) == 1 {
+			_, _ = fmt.Fprintf(say, "nobody answers plain CoAP at %s: name a node with --to; for a secured site leave that out, and use sudo or skerry login GATEWAY TOKEN\n", p.Node)
 		}
 		if ctx.Err() == nil {
 			_, _ = fmt.Fprintf(say, "%s: %s; tries again in %s\n", p.Node, oneLine(err), pause)

@@ -50,3 +50,20 @@ func parseTime(flag, s string) (time.Time, error) {
 	}
 	return time.UnixMicro(int64(seconds * 1e6)).UTC(), nil
 }
+
+// boundForms are the ways to write an end of a range.
+const boundForms = "2026-01-31T12:00:00Z, a day in UTC as 2026-01-31, how long ago as 2h or 7d, or Unix seconds"
+
+// parseBound reads an end of a range, in one of boundForms.
+func parseBound(flag, s string) (time.Time, error) {
+	if t, err := parseTime(flag, s); err == nil {
+		return t, nil
+	}
+	if t, err := time.Parse(time.DateOnly, s); err == nil {
+		return t, nil
+	}
+	if ago, err := parseAge(strings.TrimPrefix(s, "-")); err == nil && ago < 1<<33 { // what a Duration holds
+		return time.Now().Add(-time.Duration(ago * float64(time.Second))), nil
+	}
+	return time.Time{}, usagef("--%s %s is not a time: write %s", flag, s, boundForms)
+}

@@ -100,9 +100,14 @@ func snapshotInspect(c *cli.Context) error {
 }
 
 func snapshotRestore(c *cli.Context) error {
-	return readSnapshot(c, func(f io.ReaderAt, size int64) (archive.Summary, error) {
+	err := readSnapshot(c, func(f io.ReaderAt, size int64) (archive.Summary, error) {
 		return sitefile.Restore(f, size, sitefile.RestoreConfig{Dir: c.String("data"), Name: cmp.Or(c.String("name"), hostName()), Site: c.String("site")})
 	})
+	if err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(c.App.ErrWriter, "the site is restored into %s: start skerry agent on it, then have the other gateways join with empty folders\n", c.String("data"))
+	return err
 }
 
 // readSnapshot opens the snapshot file and shows what read found in it.

@@ -63,7 +63,7 @@ func tokenCreate(ctx context.Context, c *call) (any, func(*table), error) {
 		t.row("token", made.Token+"   (shown this once)")
 		switch {
 		case wish.Lasting:
-			t.row("use it", "as Authorization: Bearer TOKEN, or with --token-file")
+			t.row("use it", "on the page, as Authorization: Bearer TOKEN, or with --token-file")
 		case wish.Role == fsm.Gateway:
 			t.row("use it", fmt.Sprintf("within an hour, on each new gateway: sudo skerry join %s TOKEN", gateway))
 		default:

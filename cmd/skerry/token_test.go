@@ -95,15 +95,23 @@ func TestAnOperatorLogsInAndIsKnown(t *testing.T) {
 	}
 	refused("this is no whole token", "login", gateway, made.Token[:20])
 	refused("run skerry login GATEWAY TOKEN", "members", "--addr", gateway, "--token", made.Token)
-	done("as anna, role operator", "login", gateway, made.Token)
+	done("as anna, role operator\nits page is at "+gateway, "login", gateway, made.Token)
 	refused("used up", "login", gateway, made.Token)
 	done("n1", "members")
 	done("n1", "members", "--addr", gateway)
+	done("n1", "members", "--addr", strings.TrimPrefix(gateway, "https://"))
 	refused("role admin", "token", "ls")
+	admin := strings.Fields(done("skr1-", "token", "create", "--role", "admin", "--lasting", "--name", "carl", "--addr", socket))[1]
+	done("carl", "token", "ls", "--token", admin) // at the gateways of the login
 	done("anna logs in by token "+made.ID, "get", "skerry/changes", "--from", "2020-01-01T00:00:00Z")
 
 	done("stored: pump-7/temperature = 21.6", "post", "pump-7/temperature", "21.6", "--unit", "Cel", "--time", "2026-01-31T12:00:00Z")
 	done("21.6   Cel", "get", "pump-7")
+	done("21.6", "get", "pump-7/temperature", "--from", "2026-01-31", "--to", "2026-02-01", "--step", "1d")
+	done("anna logs in", "get", "skerry/changes", "--from", "1h")
+	done("anna logs in", "export", "--from", "-7d")
+	done("exported 0 readings", "export", "skerry", "--to", "1h")
+	refused("--to coap://GATEWAY", "post", "cam-1/front", "--file", "main.go", "--timeout", "10ms")
 	refused("own name", "post", "skerry/changes", "none")
 
 	file := filepath.Join(config, "skerry", "login.json")
@@ -129,5 +137,16 @@ func TestALoginKnowsTheGatewaysOfToday(t *testing.T) {
 	}
 	if got := doorsOf(members[1:], old); !slices.Equal(got, old) {
 		t.Errorf("where no door is known got %q, want %q", got, old)
+	}
+}
+
+func TestALoginKeepsAGatewayThatIsDown(t *testing.T) {
+	members := []cluster.Member{
+		{Name: "gw-1", Address: "10.0.0.1:7420", HTTP: "0.0.0.0:7480"},
+		{Name: "gw-2", Address: "10.0.0.2:7420"},
+	}
+	old := []string{"https://10.0.0.1:7480", "https://10.0.0.2:7480"}
+	if got := doorsOf(members, old); !slices.Equal(got, old) {
+		t.Errorf("got %q, want %q", got, old)
 	}
 }
