@@ -153,3 +153,33 @@ func TestRowsOfAnOlderSkerryGetTheirDay(t *testing.T) {
 		}
 	})
 }
+
+// oneFile is a node that has merged 30 readings into a file.
+type oneFile struct {
+	node
+	path string
+}
+
+func (n oneFile) SegmentFile(_ fsm.Stream, c fsm.Cut) (string, bool) {
+	return n.path, c.First == 1 && c.Last == 30
+}
+
+func TestMergedFilesCountInTheBacklog(t *testing.T) {
+	s := newSite(t)
+	for range 3 {
+		s.post(10)
+		s.cut()
+	}
+	s.merged = true
+	n := oneFile{node{s, "n1"}, filepath.Join(t.TempDir(), "merged")}
+	if err := os.WriteFile(n.path, make([]byte, 700), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	y, err := cloudsync.Open(cloudsync.Config{URL: "file://" + t.TempDir()}, n)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := y.Status(t.Context()); err != nil || got.Tables[0].BacklogBytes != 700 {
+		t.Errorf("got %+v, %v; want a backlog of 700 bytes", got.Tables, err)
+	}
+}

@@ -39,7 +39,7 @@ type TableStatus struct {
 	Last         uint64    `json:"last"`          // last seq of the site
 	Synced       uint64    `json:"synced"`        // 1..Synced are in the table, or dropped and in gaps
 	BacklogRows  uint64    `json:"backlog_rows"`  // not in the table, closed or not
-	BacklogBytes int64     `json:"backlog_bytes"` // of this node's files of closed rows not in the table; merged files do not count
+	BacklogBytes int64     `json:"backlog_bytes"` // of this node's files of closed rows not in the table
 	LagSeconds   float64   `json:"lag_seconds"`   // age of the oldest row not in the table, by its received
 	LeftSeconds  float64   `json:"left_seconds"`  // until the backlog is there, at the leader's last pace; 0 where that is not known
 	Commit       int64     `json:"commit"`        // last commit with rows, 0 for none
@@ -59,8 +59,8 @@ type TableStatus struct {
 	CareError string `json:"care_error,omitempty"`
 }
 
-// maxStatusCuts bounds the files that a Status looks at.
-const maxStatusCuts = 1000
+// maxStatusFiles bounds the files that a Status looks at.
+const maxStatusFiles = 1000
 
 // progress is what the duty tells about itself.
 type progress struct {
@@ -257,20 +257,27 @@ func (s *Syncer) tableStatus(ctx context.Context, view View, stream fsm.Stream) 
 		return t
 	}
 	oldest := left[0].First
-	for i, cut := range view.Cuts(stream, oldest) {
-		if i == maxStatusCuts {
-			break
-		}
-		if path, ok := s.node.SegmentFile(stream, cut); ok && !done.Contains(fsm.Interval{First: cut.First, Last: cut.Last}) {
-			if info, err := os.Stat(path); err == nil {
-				t.BacklogBytes += info.Size()
-			}
-		}
-	}
+	t.BacklogBytes = s.backlogBytes(stream, view.Cuts(stream, oldest), done)
 	if received := s.oldestReceived(ctx, view, stream, oldest); received >= fsm.ClockSet { // else no node knew the time
 		t.LagSeconds = max(0, time.Since(time.UnixMicro(received)).Seconds())
 	}
 	return t
+}
+
+// backlogBytes is the size of this node's files of those cuts that are not done.
+func (s *Syncer) backlogBytes(stream fsm.Stream, cuts []fsm.Cut, done fsm.IntervalSet) (bytes int64) {
+	for files := 0; files < maxStatusFiles && len(cuts) > 0; files++ {
+		file := s.node.Together(stream, cuts)
+		for len(cuts) > 0 && cuts[0].Last <= file.Last {
+			cuts = cuts[1:]
+		}
+		if path, ok := s.node.SegmentFile(stream, file); ok && !done.Contains(fsm.Interval{First: file.First, Last: file.Last}) {
+			if info, err := os.Stat(path); err == nil {
+				bytes += info.Size()
+			}
+		}
+	}
+	return bytes
 }
 
 // datedRow is a row and when it was received.
