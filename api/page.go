@@ -12,12 +12,9 @@ import (
 	"skerry/fsm"
 )
 
-// getPage answers with the site as people see it, or asks them to log in.
+// getPage answers with the site as people see it, or asks them to log in. It does not mind unknown
+// parameters: chat and mail programs add their own to a link.
 func (d *door) getPage(w http.ResponseWriter, r *http.Request) error {
-	q := parseQuery(r, "find", "lang")
-	if err := q.err(); err != nil {
-		return err
-	}
 	role := fsm.Admin
 	if d.Secured {
 		who, err := d.asker(r)
@@ -33,7 +30,7 @@ func (d *door) getPage(w http.ResponseWriter, r *http.Request) error {
 	site := d.overview(in)
 	now, _ := d.Site.Time()
 	page := console.Page{
-		Language: in, Site: site.Site, Node: site.Node, Now: now, Verdict: site.Verdict, Find: q.values.Get("find"),
+		Language: in, Site: site.Site, Node: site.Node, Now: now, Verdict: site.Verdict, Find: r.URL.Query().Get("find"),
 		Overview: site, Secured: d.Secured, Role: role, CoAPSPort: d.CoAPSPort,
 	}
 	// A node that has nothing to answer from still says how the site is.
@@ -126,10 +123,6 @@ func setSession(w http.ResponseWriter, token string, lasts time.Duration) {
 // postSession logs a browser in: with a lasting token as it is, and with a typed one changed for
 // a lasting one of its own.
 func (d *door) postSession(w http.ResponseWriter, r *http.Request) error {
-	q := parseQuery(r, "find", "lang")
-	if err := q.err(); err != nil {
-		return err
-	}
 	if !d.Secured {
 		return errNotSecured()
 	}
@@ -148,7 +141,7 @@ func (d *door) postSession(w http.ResponseWriter, r *http.Request) error {
 		session = own.String() + ownMark
 	}
 	setSession(w, session, sessionLasts)
-	http.Redirect(w, r, strings.TrimSuffix("/?"+q.values.Encode(), "?"), http.StatusSeeOther)
+	http.Redirect(w, r, strings.TrimSuffix("/?"+r.URL.Query().Encode(), "?"), http.StatusSeeOther)
 	return nil
 }
 

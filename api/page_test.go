@@ -31,6 +31,13 @@ func TestThePageSaysHowTheSiteIsWithoutJavaScript(t *testing.T) {
 	}
 }
 
+func TestALinkToThePageWorksAfterAChatAddedToIt(t *testing.T) {
+	d, _ := openNode(t, nil)
+	if page := d.get("/?utm_source=chat"); page.StatusCode != http.StatusOK {
+		t.Errorf("got %d: %s", page.StatusCode, page.body)
+	}
+}
+
 func TestAllThatThePageNamesComesFromTheGateway(t *testing.T) {
 	d, _ := openNode(t, nil)
 	page := d.get("/")
