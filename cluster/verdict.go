@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"encoding/json"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -10,6 +11,7 @@ import (
 	"skerry/cluster/health"
 	"skerry/cluster/transport"
 	"skerry/cluster/wait"
+	"skerry/fsm"
 )
 
 const (
@@ -47,6 +49,8 @@ func (n *Node) Verdict() health.Verdict { return n.verdict.get(n.judgeSite) }
 
 func (n *Node) judgeSite() health.Verdict {
 	site := health.Site{Name: n.cfg.Site, Asked: n.cfg.Name, Secured: n.cfg.Secured}
+	var demoted []string
+	n.replica.Read(func(s *fsm.State) { demoted = s.Demoted() })
 	for _, m := range n.Members() {
 		if n.admission.removed() {
 			if m.ID != string(n.id.ID) {
@@ -54,7 +58,9 @@ func (n *Node) judgeSite() health.Verdict {
 			}
 			m.Role = "joining"
 		}
-		site.Gateways = append(site.Gateways, health.Gateway{Name: m.Name, ID: m.ID, Address: m.Address, HTTP: m.Door(), Role: m.Role})
+		site.Gateways = append(site.Gateways, health.Gateway{
+			Name: m.Name, ID: m.ID, Address: m.Address, HTTP: m.Door(), Role: m.Role, Demoted: slices.Contains(demoted, m.Name),
+		})
 	}
 	n.askHealth(site.Gateways)
 	v := health.Judge(site)

@@ -370,7 +370,10 @@ func (j *judge) joining() {
 func (j *judge) few() {
 	more := form(j.members, say("Let two more gateways join"), say("Let a third gateway join"))
 	do := say("{0}.", more)
+	demoted := slices.DeleteFunc(slices.Clone(j.Gateways), func(g Gateway) bool { return !g.Demoted || g.Role == "joining" })
 	switch {
+	case j.members >= 3 && j.members-len(demoted) < 3:
+		do = say("An operator has taken the vote of {0}. Give it back: skerry members promote {0}.", demoted[0].Name)
 	case j.members >= 3:
 		do = say("Nothing is to be done: the others get a vote when they have all that is stored.")
 	case j.Secured:

@@ -79,6 +79,8 @@ type Gateway struct {
 	Address string `json:"address"` // for the other gateways
 	HTTP    string `json:"http"`    // for operators, "" while unknown
 	Role    string `json:"role"`    // leader, voter, non-voter or joining
+	// Demoted says that an operator has taken its vote: it gets none by itself.
+	Demoted bool `json:"demoted,omitempty"`
 	Standing
 }
 

@@ -90,6 +90,12 @@ harmed: plant-1 works, but the loss of one gateway stops it: 2 of 2 gateways, gw
 harmed: plant-1 works, but the loss of one gateway stops it: 3 of 3 gateways, gw-1 leads, 1,204 readings/s, bucket 12 s behind
 - [two-voters] the loss of one gateway stops it. Two have a vote, and both must agree before a reading is stored.
   Nothing is to be done: the others get a vote when they have all that is stored.`},
+		{"an operator has taken a vote", 3, func(s *health.Site, _ []*health.Report) {
+			s.Gateways[1].Role, s.Gateways[2].Role, s.Gateways[2].Demoted = "non-voter", "non-voter", true
+		}, `
+harmed: plant-1 works, but nothing protects its readings yet: 3 of 3 gateways, gw-1 leads, 1,204 readings/s, bucket 12 s behind
+- [one-voter] nothing protects its readings yet. Until the bucket has them, they may be on one disk alone.
+  An operator has taken the vote of gw-3. Give it back: skerry members promote gw-3.`},
 		{"a gateway is missing", 3, func(s *health.Site, _ []*health.Report) { silence(s, 2) }, `
 harmed: plant-1 works, but gw-3 does not answer: 2 of 3 gateways, gw-1 leads, 1,204 readings/s, bucket 12 s behind
 - [gateway-down gw-3] gw-3 does not answer. Nothing is lost. Bring it back soon: if another fails, new readings stop.

@@ -24,17 +24,17 @@ function AddGateway() {
 }
 
 function Member(gateway) {
-  const { name, role, address, report } = gateway
-  const rest = site.gateways.filter((g) => g.name !== name && g.role !== 'joining').length
-  const vote = role === 'non-voter'
+  const { name, role, address, report, demoted: vote = false } = gateway
+  const rest = site.gateways.filter((g) => g.name !== name && g.role !== 'joining' && !g.demoted).length
   const order = (label, command, run, warning) => html`
     <${Action} label=${label} title="${name}: ${label}" needs="admin" warning=${warning} command=${() => skerry(command, [name])} run=${run} />`
   return html`
     <li>
-      <div><b>${name}</b> ${stateText(gateway)}<small>${address} ${report && say('version {0}, up for {1}', report.version, durationText(report.uptime_seconds))}</small></div>
+      <div><b>${name}</b> ${stateText(gateway)}${role === 'non-voter' && ` (${say('no vote')})`}
+        <small>${address} ${report && say('version {0}, up for {1}', report.version, durationText(report.uptime_seconds))}</small></div>
       ${role !== 'joining' && html`<span class="buttons">
         ${role === 'voter' && report && order(say('Make leader'), 'lead transfer', () => send('POST', '/v1/lead', { to: name }))}
-        ${order(vote ? say('Let it vote') : say('Take its vote'), vote ? 'members promote' : 'members demote', () => send('POST', path`/v1/members/${name}/vote`, { vote }),
+        ${(vote || role !== 'non-voter') && order(vote ? say('Let it vote') : say('Take its vote'), vote ? 'members promote' : 'members demote', () => send('POST', path`/v1/members/${name}/vote`, { vote }),
           !vote && rest < 3 && say('The site could then not bear the loss of a gateway.'))}
         ${order(say('Remove'), 'members remove', () => send('DELETE', path`/v1/members/${name}`),
           say('It leaves the site for good.') + (rest < 3 ? ' ' + say('The site could then not bear the loss of a gateway.') : ''))}
