@@ -30,9 +30,16 @@ export function Dialog() {
 
 function Form({ label, title = label, needs, warning, fields = [], command, run, Result, closed }) {
   const dialog = useRef()
-  const [values, setValues] = useState(() => Object.fromEntries(fields.map((f) => [f.name, String(f.value ?? '')])))
+  const [typed, setTyped] = useState(() => Object.fromEntries(fields.map((f) => [f.name, String(f.value ?? '')])))
+  // The keyboard of a phone puts a space after a word, which nobody sees in a name.
+  const values = Object.fromEntries(Object.entries(typed).map(([name, text]) => [name, text.trim()]))
   const [{ busy, error, result }, setOutcome] = useState({})
   useLayoutEffect(() => dialog.current.showModal(), [])
+  useLayoutEffect(() => {
+    if (result || error) dialog.current.querySelector('input, button').focus() // the pressed button has lost it
+  }, [result, error])
+  // A second Escape closes any dialog, but the answer may be a key that is shown only once.
+  const onClose = () => (busy ? dialog.current.showModal() : closed())
   const close = () => dialog.current?.close()
   const may = roles.indexOf(given.role) >= roles.indexOf(needs)
   const submit = async (event) => {
@@ -40,19 +47,19 @@ function Form({ label, title = label, needs, warning, fields = [], command, run,
     setOutcome({ busy: true })
     try {
       const result = await run(values)
-      if (Result) setOutcome({ result })
-      else close()
+      setOutcome(Result ? { result } : {})
+      if (!Result) close()
     } catch (error) {
       setOutcome({ error: error instanceof Refusal ? error : new Error(say('No answer came. Look whether it was done before you try again.')) })
     }
     changed()
   }
   return html`
-    <dialog ref=${dialog} onClose=${closed} onCancel=${(event) => busy && event.preventDefault()} aria-label=${title}>
+    <dialog ref=${dialog} onClose=${onClose} onCancel=${(event) => busy && event.preventDefault()} aria-label=${title}>
       <form onSubmit=${submit}>
         <h2>${title}</h2>
         ${result ? html`<${Result} ...${result} />` : html`
-          ${fields.map((f) => html`<${Field} ...${f} value=${values[f.name]} onInput=${(event) => setValues({ ...values, [f.name]: event.target.value })} />`)}
+          ${fields.map((f) => html`<${Field} ...${f} value=${typed[f.name]} onInput=${(event) => setTyped({ ...typed, [f.name]: event.target.value })} />`)}
           ${warning && html`<p class="warning">${warning}</p>`}
           <${Copy} label=${say('The same on a terminal')} text=${command(values)} />
           ${!may && html`<p class="warning">${say('This needs the role {0}, and you are logged in as {1}.', needs, given.role)}</p>`}
