@@ -15,7 +15,7 @@ let browser, desk, phone
 
 const steps = [
   fill, firstLook, motionMark, zoom, pinch, find, aDevice, addADevice, roles, tasks, settings, chinese, eightTabs, hiddenTab,
-  aGatewayKilled, withoutJavaScript, theMajorityKilledAndBack, theAskedGatewayKilled, logOut,
+  aGatewayKilled, withoutJavaScript, theMajorityKilledAndBack, theAskedGatewayKilled, awkwardDevices, aSlowAnswer, aVoteTaken, logOut,
 ]
 
 async function main() {
@@ -241,7 +241,7 @@ async function settings() {
 }
 
 async function chinese() {
-  const page = await logIn('viewer', { locale: 'zh-CN' }, '#show=pump-7/pressure')
+  const page = await logIn('viewer', { locale: 'zh-CN' }, '?from=chat#show=pump-7/pressure')
   await page.waitForResponse(/v1\/site/)
   await sees(page, 'h1', 'harbour 运行正常')
   await sees(page, '.legend', '最低 277.8 kPa') // the link has come through the login
@@ -335,6 +335,49 @@ async function theAskedGatewayKilled() {
   assert.equal(placeOf(desk).get('span'), '3600')
   await gw1.start()
   await sees(phone, '.verdict.healthy')
+}
+
+async function awkwardDevices() {
+  await post([1, 2, 3].map((hours) => ({ n: 'well/energy', u: 'Wh', t: visit - 3600 * hours, v: 12_345_600 - 100 * hours })))
+  await post([{ n: 'well/lid', t: visit - 3 * 86400, vb: true }, { n: 'well/flow', t: visit, v: 7 }, { n: 'well/flow', vs: 'fault' }])
+  await post([{ n: 'well/valve', t: visit - 7200, vb: true }, { n: 'well/valve', t: visit, vb: false }])
+  const picture = await desk.screenshot({ type: 'jpeg', caret: 'initial', clip: { x: 0, y: 0, width: 640, height: 200 } })
+  await gw1.post('/r/well/picture', 22, Buffer.concat([picture.subarray(0, -300), picture.subarray(-2)])) // its last rows are lost
+  await desk.goto(gw1.url + '#device=well')
+  await sees(desk, '.legend', 'lowest 12.3453 MWh, highest 12.3455 MWh')
+  await sees(desk, '[aria-pressed=true]', '24 h')
+  await sees(desk, '.side', /lid yes\s*more than a day ago/)
+  await desk.waitForFunction(() => document.querySelector('.gallery img')?.naturalWidth === 640)
+  await desk.goto(gw1.url + '#device=well&show=well/flow&show=well/lid&show=well/valve&show=we') // a link that was cut off
+  await sees(desk, '.legend', /fault.*highest 7/)
+  await desk.locator('.u-over').hover({ position: { x: 20, y: 20 } })
+  await sees(desk, '.legend li', /^yes.*lid.*\d\d:\d\d/)
+  await sees(desk, '.legend li', /^yes.*valve/)
+}
+
+async function aSlowAnswer() {
+  await follow(desk, 'Devices')
+  assert.equal(await form(desk, 'Add a device', { Name: 'fan ' }), 'skerry device add fan')
+  let held
+  await desk.route('**/keys', (route) => (held = route), { times: 1 })
+  await submit(desk)
+  await eventually(() => assert.ok(held))
+  for (let i = 0; i < 3; i++) await desk.keyboard.press('Escape')
+  await held.continue()
+  await sees(desk, 'dialog :focus', 'Copy')
+  await press(desk, 'Close')
+}
+
+async function aVoteTaken() {
+  await follow(desk, 'Settings')
+  const follower = desk.locator('li', { hasText: 'Make leader' }).last()
+  const name = await follower.locator('b').textContent()
+  await press(follower, 'Take its vote')
+  await submit(desk)
+  await sees(desk, '.verdict', `skerry members promote ${name}`)
+  assert.equal(await form(desk, 'Let it vote'), `skerry members promote ${name}`)
+  await submit(desk)
+  await sees(desk, '.verdict.healthy')
 }
 
 async function logOut() {

@@ -45,14 +45,18 @@ function Seen({ seen, over, address, requests, duplicates, refused, refusal }) {
 
 // Changes lists when texts and flags changed last.
 function Changes({ readings }) {
-  const [series, refusal] = useLoaded(readings.map(nameOf), every(20), () => loadWindows(readings, { from: now() - 86400, to: now(), changes: true }))
+  const [{ series, from } = {}, refusal] = useLoaded(readings.map(nameOf), every(20), async () => {
+    const from = Math.floor(now()) - 86400
+    return { from, series: await loadWindows(readings, { from, to: now(), changes: true }) }
+  })
   const changes = [...(series?.values() ?? [])].flatMap(({ resource, time, values }) => time.map((at, i) => ({ resource, at, value: values[i] })))
   return readings.length > 0 && html`
     <section class="card">
       <h2>${say('Latest changes')}</h2>
       <${Problem} error=${refusal} />
       <ul class="rows">${changes.sort((a, b) => b.at - a.at).slice(0, 10).map(({ resource, at, value }) => html`
-        <li><div>${resource} <b>${valueText(typeof value === 'boolean' ? { flag: value } : { text: value })}</b></div><small>${momentText(at)}</small></li>`)}
+        <li><div>${resource} <b>${valueText(typeof value === 'boolean' ? { flag: value } : { text: value })}</b></div>
+          <small>${at === from ? say('more than a day ago') : momentText(at)}</small></li>`)}
       </ul>
     </section>`
 }

@@ -63,3 +63,8 @@ export function hasClock({ time, received }) {
   const ahead = secondsOf(time) - secondsOf(received)
   return ahead < 300 && ahead > -30 * 86400
 }
+
+// timeOf is where a reading or frame is drawn, in seconds.
+export function timeOf(row) {
+  return secondsOf(hasClock(row) ? row.time : row.received)
+}

@@ -1,15 +1,11 @@
 // Marks on a time axis where a camera took a picture.
-import { hasClock, now, read, secondsOf } from './gateway.js'
+import { now, read, timeOf } from './gateway.js'
 import { html } from './html.js'
 import { every, site, useLoaded } from './site.js'
 import { momentText, say } from './words.js'
 
 const places = 100 // for the marks of an axis
 const late = 60 // seconds that a frame may take until the site has it
-
-export function timeOf(frame) {
-  return secondsOf(hasClock(frame) ? frame.time : frame.received)
-}
 
 // useFrames is the frames of span seconds up to end, or up to now, by time. Of many it is one for
 // each camera and place.

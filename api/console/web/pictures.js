@@ -1,8 +1,8 @@
 // What the cameras saw.
 import { useState } from 'preact/hooks'
-import { now, query, read } from './gateway.js'
+import { now, query, read, timeOf } from './gateway.js'
 import { DeviceLink, html } from './html.js'
-import { Marks, timeOf, useFrames } from './marks.js'
+import { Marks, useFrames } from './marks.js'
 import { every, site, useLoaded } from './site.js'
 import { ageText, momentText, say } from './words.js'
 
@@ -15,9 +15,11 @@ function sourceOf({ seq, sha256 }, width) {
   return `/v1/frames/${seq}?${query({ consistency: 'local', sha256: sha256.slice(0, 16), width })}`
 }
 
+// A browser can show much of a damaged picture, which the gateway cannot make smaller.
 function Thumbnail({ frame }) {
-  return html`<img src=${sourceOf(frame, 320)} width=${frame.width} height=${frame.height} loading="lazy"
-    alt=${say('Picture of {0}, {1}', frame.device, momentText(timeOf(frame)))} />`
+  const [failed, setFailed] = useState() // a seq
+  return html`<img src=${sourceOf(frame, failed === frame.seq ? null : 320)} width=${frame.width} height=${frame.height} loading="lazy"
+    onError=${() => setFailed(frame.seq)} alt=${say('Picture of {0}, {1}', frame.device, momentText(timeOf(frame)))} />`
 }
 
 // Picture shows a frame beside its place on the time axis, which goes from 0 to 1. It keeps to the

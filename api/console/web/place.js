@@ -6,7 +6,7 @@ export const shortest = 10 // seconds that it spans
 const longest = 20 * 365 * 86400
 
 // place has the view or the device, the words to find, and of the chart the series by name, and
-// span seconds up to end, which is 0 where it follows the time.
+// span seconds up to end, which is 0 where it follows the time. span is 0 until somebody chooses.
 export function place() {
   const hash = new URLSearchParams(location.hash.slice(1))
   const number = (name, most) => Math.min(most, Math.max(0, Math.round(Number(hash.get(name))) || 0))
@@ -14,8 +14,8 @@ export function place() {
     view: hash.get('view') ?? '',
     device: hash.get('device') ?? '',
     find: hash.get('find') ?? '',
-    show: [...new Set(hash.getAll('show'))].slice(0, mostSeries),
-    span: Math.max(shortest, number('span', longest) || 900),
+    show: [...new Set(hash.getAll('show'))].filter((name) => name.includes('/')).slice(0, mostSeries),
+    span: number('span', longest) && Math.max(shortest, number('span', longest)),
     end: number('end', 2 ** 33),
   }
 }
@@ -27,6 +27,6 @@ export function link(to) {
 // go changes a part of the place. The browser's Back undoes it, but for what is typed.
 export function go(part) {
   const to = { ...place(), ...part }
-  history['find' in part ? 'replaceState' : 'pushState'](null, '', link({ ...to, end: to.end || null }))
+  history['find' in part ? 'replaceState' : 'pushState'](null, '', link({ ...to, span: to.span || null, end: to.end || null }))
   dispatchEvent(new Event('hashchange'))
 }

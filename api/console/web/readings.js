@@ -34,10 +34,10 @@ function Row({ reading, line, shown }) {
   return html`
     <tr class="series-${colour}">
       <th scope="row" title=${name}>
-        <input type="checkbox" aria-label=${say('Show {0} in the chart', name)} disabled=${!isDrawable(reading)} checked=${colour > 0} onChange=${toggle} />
+        <input type="checkbox" aria-label=${say('Show {0} in the chart', name)} disabled=${!colour && !isDrawable(reading)} checked=${colour > 0} onChange=${toggle} />
         <${DeviceLink} device=${reading.device} /> ${reading.resource}
       </th>
-      <td class="spark">${line?.length > 1 && html`<${Sparkline} line=${reading.flag === undefined ? line : stepsOf(line)} />`}</td>
+      <td class="spark">${line?.length > (reading.flag === undefined ? 1 : 0) && html`<${Sparkline} line=${reading.flag === undefined ? line : stepsOf(line)} />`}</td>
       <td title=${reading.text ?? reading.value}>${valueText(reading)}</td>
       <td>${ageText(secondsOf(reading.received))}</td>
     </tr>`

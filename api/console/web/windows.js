@@ -1,5 +1,5 @@
 // Series in windows of time, as lines are drawn of them.
-import { hasClock, nameOf, read } from './gateway.js'
+import { hasClock, nameOf, read, timeOf } from './gateway.js'
 
 export function isDrawable(reading) {
   return reading.value !== undefined || reading.flag !== undefined
@@ -19,12 +19,25 @@ export async function loadWindows(readings, { from, to, ...rest }) {
 // loadPoints is loadWindows with each window as [time, value, lowest, highest]. The value of a
 // number is its mean, and that of a flag its last, which costs the gateway more.
 export async function loadPoints(readings, times) {
+  const flags = readings.filter((r) => r.flag !== undefined)
   const both = await Promise.all([
     loadWindows(readings.filter((r) => r.flag === undefined), { ...times, agg: 'avg,min,max' }),
-    loadWindows(readings.filter((r) => r.flag !== undefined), { ...times, agg: 'last,min,max' }),
+    loadWindows(flags, { ...times, agg: 'last,min,max' }),
   ])
   const points = ({ time, avg, last, min, max }) => time.map((t, i) => [t, Number((avg ?? last)[i]), min[i], max[i]]).filter((p) => p.every(Number.isFinite))
-  return new Map(both.flatMap((map) => [...map]).map(([name, columns]) => [name, points(columns)]))
+  const lines = new Map(both.flatMap((map) => [...map]).map(([name, columns]) => [name, points(columns)]))
+  await beginFlags(flags, lines, times.from)
+  return lines
+}
+
+// beginFlags has their lines begin with what they were at from: many are sent only when they change.
+async function beginFlags(flags, lines, from) {
+  const late = flags.filter((r) => (lines.get(nameOf(r))[0]?.[0] ?? Infinity) > from)
+  const states = await loadWindows(late.filter((r) => timeOf(r) >= from), { from, to: Math.floor(from), changes: true })
+  for (const reading of late) {
+    const [was] = states.get(nameOf(reading))?.values ?? [reading.flag]
+    if (typeof was === 'boolean') lines.get(nameOf(reading)).unshift([from, ...Array(3).fill(Number(was))])
+  }
 }
 
 // columnsOf are points as uPlot takes them. The line of a number is broken where its device paused

@@ -30,8 +30,8 @@ export function numberText(value, unit = '', digits = 4) {
   return `${format(Intl.NumberFormat, options, value / factor)} ${prefix}${units.get(unit) ?? unit}`.trim()
 }
 
-export function valueText({ value, flag, text, unit }) {
-  if (value !== undefined) return numberText(value, unit)
+export function valueText({ value, flag, text, unit }, digits) {
+  if (value !== undefined) return numberText(value, unit, digits)
   if (flag !== undefined) return flag ? say('yes') : say('no')
   return text ?? say('bytes')
 }
