@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -30,6 +31,9 @@ const (
 // link(2), which fails when the name is taken; then the directory is fsynced.
 // Creating the name first and writing after would show readers half an object,
 // and leave one behind a crash.
+//
+// Others may write to the directory, so no symbolic link in it is followed to
+// the outside, where the gateway's own files are.
 type Dir struct{ root string }
 
 // OpenDir returns the target in root, which is made by the first put. It
@@ -47,25 +51,33 @@ func OpenDir(root string) (*Dir, error) {
 // sweep removes temporary files last written before t. What cannot be removed
 // costs room only, so errors do not matter.
 func (d *Dir) sweep(t time.Time) {
-	entries, err := os.ReadDir(filepath.Join(d.root, tempDir))
-	if err != nil {
-		return
-	}
-	for _, e := range entries {
-		if info, err := e.Info(); err == nil && info.ModTime().Before(t) {
-			_ = os.Remove(filepath.Join(d.root, tempDir, e.Name()))
+	_ = d.inside(func(root *os.Root) error {
+		entries, err := fs.ReadDir(root.FS(), tempDir)
+		for _, e := range entries {
+			if info, err := e.Info(); err == nil && info.ModTime().Before(t) {
+				_ = root.Remove(filepath.Join(tempDir, e.Name()))
+			}
 		}
-	}
+		return err
+	})
 }
 
-func (d *Dir) path(name string) string { return filepath.Join(d.root, filepath.FromSlash(name)) }
+// inside opens the directory for one call: a disk may be mounted there before the next.
+func (d *Dir) inside(do func(*os.Root) error) error {
+	root, err := os.OpenRoot(d.root)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	return do(root)
+}
 
 // PutIfAbsent is described at Target.
 func (d *Dir) PutIfAbsent(ctx context.Context, name string, body io.ReadSeeker, size int64) error {
 	if err := checkName(name); err != nil {
 		return err
 	}
-	if _, err := os.Lstat(d.path(name)); err == nil {
+	if _, err := d.Size(ctx, name); err == nil {
 		return fmt.Errorf("%s: %w", name, ErrExists)
 	}
 	return d.put(ctx, name, body, size, link)
@@ -76,46 +88,53 @@ func (d *Dir) Replace(ctx context.Context, name string, body []byte) error {
 	if err := checkName(name); err != nil {
 		return err
 	}
-	return d.put(ctx, name, bytes.NewReader(body), int64(len(body)), os.Rename)
+	return d.put(ctx, name, bytes.NewReader(body), int64(len(body)), (*os.Root).Rename)
 }
 
 // put writes a temporary file, lets settle give it its name, and makes that durable.
-func (d *Dir) put(ctx context.Context, name string, body io.Reader, size int64, settle func(temp, path string) error) error {
-	temp, err := d.write(ctx, body, size)
+func (d *Dir) put(ctx context.Context, name string, body io.Reader, size int64, settle func(root *os.Root, temp, name string) error) error {
+	if err := makeDirs(d.root); err != nil {
+		return fmt.Errorf("put %s: %w", name, err)
+	}
+	root, err := os.OpenRoot(d.root)
 	if err != nil {
 		return fmt.Errorf("put %s: %w", name, err)
 	}
-	defer func() { _ = os.Remove(temp) }()
-	path := d.path(name)
-	if err := makeDirs(filepath.Dir(path)); err != nil {
+	defer root.Close()
+	temp, err := writeTemp(ctx, root, body, size)
+	if err != nil {
 		return fmt.Errorf("put %s: %w", name, err)
 	}
-	if err := settle(temp, path); err != nil {
+	defer func() { _ = root.Remove(temp) }()
+	if err := root.MkdirAll(filepath.Dir(name), 0o755); err != nil {
+		return fmt.Errorf("put %s: %w", name, err)
+	}
+	if err := settle(root, temp, name); err != nil {
 		if errors.Is(err, fs.ErrExist) {
 			return fmt.Errorf("%s: %w", name, ErrExists)
 		}
 		return fmt.Errorf("put %s: %w", name, err)
 	}
-	if err := d.syncUp(filepath.Dir(path)); err != nil {
+	if err := syncUp(root, filepath.Dir(name)); err != nil {
 		return fmt.Errorf("put %s: %w", name, err)
 	}
 	return nil
 }
 
-// write makes a durable temporary file of exactly size bytes of body.
-func (d *Dir) write(ctx context.Context, body io.Reader, size int64) (path string, err error) {
-	dir := filepath.Join(d.root, tempDir)
-	if err := makeDirs(dir); err != nil {
+// writeTemp makes a durable temporary file of exactly size bytes of body.
+func writeTemp(ctx context.Context, root *os.Root, body io.Reader, size int64) (path string, err error) {
+	if err := root.MkdirAll(tempDir, 0o755); err != nil {
 		return "", err
 	}
-	f, err := os.CreateTemp(dir, "put-")
+	temp := filepath.Join(tempDir, "put-"+rand.Text())
+	f, err := root.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return "", err
 	}
 	defer func() {
 		_ = f.Close() // the second time where all went well
 		if err != nil {
-			_ = os.Remove(f.Name())
+			_ = root.Remove(temp)
 		}
 	}()
 	// One byte more than size is asked for, so that a longer body is noticed.
@@ -126,26 +145,26 @@ func (d *Dir) write(ctx context.Context, body io.Reader, size int64) (path strin
 	if n != size {
 		return "", fmt.Errorf("body does not have the %d bytes announced", size)
 	}
-	// CreateTemp makes files for their owner alone; readers are other people.
+	// Readers are other people, whatever the umask is.
 	if err := f.Chmod(0o644); err != nil {
 		return "", err
 	}
 	if err := f.Sync(); err != nil {
 		return "", err
 	}
-	return f.Name(), f.Close()
+	return temp, f.Close()
 }
 
 // link gives temp its name. Over NFS the answer of a link that happened can be
 // lost and its repetition told "exists": then both names are one file.
-func link(temp, path string) error {
-	err := os.Link(temp, path)
+func link(root *os.Root, temp, path string) error {
+	err := root.Link(temp, path)
 	if err == nil {
 		return nil
 	}
 	if errors.Is(err, fs.ErrExist) {
-		a, errA := os.Lstat(temp)
-		b, errB := os.Lstat(path)
+		a, errA := root.Lstat(temp)
+		b, errB := root.Lstat(path)
 		if errA == nil && errB == nil && os.SameFile(a, b) {
 			return nil
 		}
@@ -171,25 +190,25 @@ func makeDirs(path string) error {
 	if err := os.Mkdir(path, 0o755); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
-	return syncDir(parent)
+	return syncDir(os.Open, parent)
 }
 
 // syncUp makes the entries of a folder durable, and those of the folders above
 // it: another gateway may have made them a moment ago and not synced them yet.
-func (d *Dir) syncUp(path string) error {
+func syncUp(root *os.Root, path string) error {
 	for {
-		if err := syncDir(path); err != nil {
+		if err := syncDir(root.Open, path); err != nil {
 			return err
 		}
-		if len(path) <= len(d.root) {
+		if path == "." {
 			return nil
 		}
 		path = filepath.Dir(path)
 	}
 }
 
-func syncDir(path string) error {
-	f, err := os.Open(path)
+func syncDir(open func(string) (*os.File, error), path string) error {
+	f, err := open(path)
 	if err != nil {
 		return err
 	}
@@ -202,7 +221,7 @@ func (d *Dir) Get(ctx context.Context, name string) (io.ReadCloser, error) {
 	if err := checkName(name); err != nil {
 		return nil, err
 	}
-	f, err := os.Open(d.path(name))
+	f, err := os.OpenInRoot(d.root, name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%s: %w", name, ErrNotFound)
 	}
@@ -214,12 +233,12 @@ func (d *Dir) Get(ctx context.Context, name string) (io.ReadCloser, error) {
 
 // List is described at Target. It holds the names of one prefix in memory.
 func (d *Dir) List(ctx context.Context, prefix, after string, f func(Object) error) error {
-	base := d.root
+	base := "."
 	if i := strings.LastIndexByte(prefix, '/'); i >= 0 {
-		base = d.path(prefix[:i])
+		base = prefix[:i]
 	}
 	var found []Object
-	err := filepath.WalkDir(base, func(path string, e fs.DirEntry, err error) error {
+	visit := func(name string, e fs.DirEntry, err error) error {
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil // not made yet, or removed while we walk
 		}
@@ -235,11 +254,6 @@ func (d *Dir) List(ctx context.Context, prefix, after string, f func(Object) err
 			}
 			return nil
 		}
-		rel, err := filepath.Rel(d.root, path)
-		if err != nil {
-			return err
-		}
-		name := filepath.ToSlash(rel)
 		if !strings.HasPrefix(name, prefix) || name <= after {
 			return nil
 		}
@@ -252,8 +266,9 @@ func (d *Dir) List(ctx context.Context, prefix, after string, f func(Object) err
 		}
 		found = append(found, Object{Name: name, Size: info.Size(), Modified: info.ModTime()})
 		return nil
-	})
-	if err != nil {
+	}
+	err := d.inside(func(root *os.Root) error { return fs.WalkDir(root.FS(), base, visit) })
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("list %s: %w", cmp.Or(prefix, "the bucket"), err)
 	}
 	sort.Slice(found, func(i, j int) bool { return found[i].Name < found[j].Name })
@@ -270,7 +285,7 @@ func (d *Dir) Delete(ctx context.Context, name string) error {
 	if err := checkName(name); err != nil {
 		return err
 	}
-	if err := os.Remove(d.path(name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := d.inside(func(root *os.Root) error { return root.Remove(name) }); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil
@@ -281,7 +296,11 @@ func (d *Dir) Size(ctx context.Context, name string) (int64, error) {
 	if err := checkName(name); err != nil {
 		return 0, err
 	}
-	info, err := os.Stat(d.path(name))
+	var info fs.FileInfo
+	err := d.inside(func(root *os.Root) (err error) {
+		info, err = root.Stat(name)
+		return err
+	})
 	if errors.Is(err, fs.ErrNotExist) {
 		return 0, fmt.Errorf("%s: %w", name, ErrNotFound)
 	}

@@ -343,3 +343,51 @@ type failingPut struct {
 }
 
 func (f failingPut) PutIfAbsent(context.Context, string, io.ReadSeeker, int64) error { return f.err }
+
+// Who may write to a shared folder is not to reach the gateway's own files by it.
+func TestDirFollowsNoLinkThatLeavesIt(t *testing.T) {
+	ctx := t.Context()
+	for _, c := range []struct {
+		name, link string
+		do         func(target.Target) error
+	}{
+		{"temporary files", ".skerry-tmp", func(d target.Target) error { return put(t, d, "new", "x") }},
+		{"put", "a", func(d target.Target) error { return put(t, d, "a/b/new", "x") }},
+		{"replace", "a", func(d target.Target) error { return d.Replace(ctx, "a/own", nil) }},
+		{"delete", "a", func(d target.Target) error { return d.Delete(ctx, "a/own") }},
+		{"get", "a", func(d target.Target) error { _, err := d.Get(ctx, "a/own"); return err }},
+		{"size", "a", func(d target.Target) error { _, err := d.Size(ctx, "a/own"); return err }},
+		{"list", "a", func(d target.Target) error { return d.List(ctx, "a/", "", func(target.Object) error { return nil }) }},
+	} {
+		root, outside := t.TempDir(), t.TempDir()
+		own, old := filepath.Join(outside, "own"), time.Now().Add(-48*time.Hour)
+		if err := errors.Join(os.WriteFile(own, []byte("kept"), 0o600), os.Chtimes(own, old, old), os.Symlink(outside, filepath.Join(root, c.link))); err != nil {
+			t.Fatal(err)
+		}
+		d, err := target.OpenDir(root)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := c.do(d); err == nil || errors.Is(err, target.ErrNotFound) {
+			t.Errorf("%s: got %v, want it refused", c.name, err)
+		}
+		left, _ := os.ReadDir(outside)
+		if got, _ := os.ReadFile(own); string(got) != "kept" || len(left) != 1 {
+			t.Errorf("%s: the other folder has %v with %q, want it as it was", c.name, left, got)
+		}
+	}
+}
+
+func TestDirMayBeALinkItself(t *testing.T) {
+	root := filepath.Join(t.TempDir(), "bucket")
+	if err := os.Symlink(t.TempDir(), root); err != nil {
+		t.Fatal(err)
+	}
+	d, err := target.OpenDir(root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := put(t, d, "a/b", "x"); err != nil || get(t, d, "a/b") != "x" {
+		t.Errorf("got %v, want the object kept", err)
+	}
+}
