@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/pem"
 	"errors"
 	"io"
 	"net"
@@ -251,5 +252,31 @@ func TestASignatureIsOfTheSiteThatTheFingerprintNames(t *testing.T) {
 	}
 	if err := site.Fingerprint().Verify(site.Public(), sha256.Sum256([]byte("another")), signature); !errors.Is(err, pki.ErrOtherSite) {
 		t.Errorf("another file: %v", err)
+	}
+}
+
+// Limits on host names say nothing about programs and mail.
+func TestTheSiteVouchesForServersOnly(t *testing.T) {
+	private, err := pki.NewSite()
+	if err != nil {
+		t.Fatal(err)
+	}
+	site, err := pki.OpenSite("plant", private)
+	if err != nil {
+		t.Fatal(err)
+	}
+	block, _ := pem.Decode(site.PEM())
+	cert, err := x509.ParseCertificate(block.Bytes)
+	if err != nil {
+		t.Fatal(err)
+	}
+	roots := x509.NewCertPool()
+	roots.AddCert(cert)
+	for use, want := range map[x509.ExtKeyUsage]bool{
+		x509.ExtKeyUsageServerAuth: true, x509.ExtKeyUsageClientAuth: false, x509.ExtKeyUsageCodeSigning: false, x509.ExtKeyUsageEmailProtection: false,
+	} {
+		if _, err := cert.Verify(x509.VerifyOptions{Roots: roots, KeyUsages: []x509.ExtKeyUsage{use}}); (err == nil) != want {
+			t.Errorf("%v: got %v, want trusted %v", use, err, want)
+		}
 	}
 }

@@ -80,6 +80,7 @@ func OpenSite(name string, private []byte) (*Site, error) {
 		NotBefore: time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC), NotAfter: time.Date(2099, 12, 31, 0, 0, 0, 0, time.UTC),
 		IsCA: true, BasicConstraintsValid: true, MaxPathLenZero: true, KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageDigitalSignature,
 		PermittedDNSDomainsCritical: true, PermittedDNSDomains: localDomains, PermittedIPRanges: networks,
+		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}, // not for programs or mail
 	}
 	// Without random numbers the signature is the same everywhere (RFC 6979).
 	der, err := x509.CreateCertificate(nil, template, template, key.Public(), key)
