@@ -77,6 +77,7 @@ func membersRemove(ctx context.Context, c *call) (any, func(*table), error) {
 		t.line("- whoever had it may have let in others: remove gateways in skerry members that you do not know, with --stolen too")
 		t.line("- what its skerry.toml names: the password of the bucket, those of cameras, the webhook, its own certificates")
 		t.line("- delete the site's old certificate from browsers and phones that trust it")
+		t.line("- last, skerry snapshot save: restoring an older file brings the stolen keys back")
 	}, err
 }
 

@@ -106,7 +106,8 @@ func snapshotRestore(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(c.App.ErrWriter, "the site is restored into %s: start skerry agent on it, then have the other gateways join with empty folders\n", c.String("data"))
+	_, err = fmt.Fprintf(c.App.ErrWriter, "the site is restored into %s: start skerry agent on it, then have the other gateways join with empty folders\n"+
+		"its keys and tokens are those of the file: revoke again what you revoked since; if a gateway was stolen, run skerry members remove NAME --stolen, even if you did before\n", c.String("data"))
 	return err
 }
 
