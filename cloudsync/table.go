@@ -16,6 +16,9 @@ import (
 	"skerry/fsm"
 )
 
+// shipToCopy is the way on from a commit that cannot be taken back. An empty bucket is none: see ErrGone.
+const shipToCopy = `ship to a copy of the bucket without this commit and the later ones (docs/cloud.md, "Going on in a copy")`
+
 var (
 	// ErrFenced: a later leader has claimed the table. It is the end of
 	// shipping in this term. Where no such leader is, the site's nodes are
@@ -27,7 +30,7 @@ var (
 	// ErrParted: rows under seqs of this site's that are not its own. They
 	// must not count as shipped: the site's own would never be.
 	ErrParted = errors.New("the bucket has rows that the old site stored after the snapshot file of this one was written: " +
-		"restore a newer file, or ship to another bucket, one with just what the file's site had shipped")
+		"restore a newer file, or " + shipToCopy)
 	// ErrForeign: somebody else changed the table's rows or settings.
 	ErrForeign = errors.New("another writer changed the table")
 	// ErrGone: commits of this site are not in the bucket any more, as when a
@@ -189,7 +192,7 @@ func (t *table) foreignChange() error {
 	}
 	n, what := t.foreign.First()
 	if t.foreign.ForGood() {
-		return fmt.Errorf("%w: commit %d of %s, %s, asks more of readers than skerry knows: ship to another URL", ErrForeign, n, t.prefix, what)
+		return fmt.Errorf("%w: commit %d of %s, %s, asks more of readers than skerry knows: %s", ErrForeign, n, t.prefix, what, shipToCopy)
 	}
 	if n == 0 {
 		return fmt.Errorf("%w: %s holds a table that is not of this site, by %s: take it away, or ship to another URL", ErrForeign, t.prefix, what)
