@@ -225,6 +225,10 @@ e2e-bucket: bin/skerry peers ## ship to an S3 server while it and leaders die fo
 	e2e/peers.sh engines
 	BUCKET_TIME=$(or $(TIME),5m) $(GO) test -tags 'e2e engines' -count=1 -timeout 0 -v -run BucketThroughFaults ./e2e/...
 
+.PHONY: e2e-openapi
+e2e-openapi: bin/skerry peers ## have schemathesis hold api/openapi.yaml against a site (TIME=10m, SEED)
+	OPENAPI_TIME=$(or $(TIME),10m) OPENAPI_SEED=$(or $(SEED),$$RANDOM) $(GO) test -tags e2e -count=1 -timeout 0 -v -run OpenAPI ./e2e
+
 .PHONY: e2e-floating
 e2e-floating: bin/skerry ## kill and stop the holder of the floating address 20 times
 	FLOATING_LOSSES=20 $(GO) test -tags e2e -count=1 -timeout 10m -v -run Floating ./e2e/...

@@ -17,7 +17,7 @@ const maxGzips = 16
 
 // compressed are the types of what gets much shorter.
 var compressed = []string{
-	"application/json", "application/jsonl", "application/senml+json", "text/csv", "text/html", "text/javascript", "text/css", "image/svg+xml",
+	"application/json", "application/jsonl", "application/senml+json", "application/yaml", "text/csv", "text/html", "text/javascript", "text/css", "image/svg+xml",
 }
 
 // compressors are idle ones: each holds some 800 KB.

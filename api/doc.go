@@ -4,7 +4,7 @@
 // It turns requests into views and commands of a Site and nothing more: what
 // they mean is package fsm's, what they promise package cluster's. Packs are
 // decoded, keyed and encoded by functions of the Config, so that a reading
-// means the same here and at the devices' door. docs/api.md is the contract.
+// means the same here and at the devices' door. openapi.yaml and docs/api.md are the contract.
 //
 // Lists of readings and of devices are written as they are read, in chunks,
 // and no request body is read beyond its bound. Every error is a problem

@@ -1,6 +1,10 @@
 package api
 
-import "github.com/prometheus/client_golang/prometheus"
+import (
+	"strings"
+
+	"github.com/prometheus/client_golang/prometheus"
+)
 
 // RoutesWithoutRight are the routes for which it is not said who may ask.
 func RoutesWithoutRight() (list []string) {
@@ -15,15 +19,21 @@ func RoutesWithoutRight() (list []string) {
 	return list
 }
 
-// Rights are all rights, as "viewer: GET /v1/status". The role is "none" for a route that is
-// open.
-func Rights() (list []string) {
-	for route, need := range rights {
-		role := "none"
-		if need.role != 0 {
-			role = need.role.String()
+// Roles has the role of each route, as "viewer" for "GET /v1/status", and "" where it is open.
+func Roles() map[string]string {
+	roles := map[string]string{}
+	d := &door{Config: Config{Registry: prometheus.NewRegistry()}}
+	for route, m := range d.routes() {
+		if route == "/" { // all that has no route
+			continue
 		}
-		list = append(list, role+": "+route)
+		for method := range m {
+			role := ""
+			if need := rights[method+" "+route]; need.role != 0 {
+				role = need.role.String()
+			}
+			roles[method+" "+strings.TrimSuffix(route, "{$}")] = role
+		}
 	}
-	return list
+	return roles
 }

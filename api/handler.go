@@ -132,6 +132,7 @@ func (d *door) routes() map[string]methods {
 		tokensPath + "/{id}":               {"DELETE": bare(d.deleteToken)},
 		"/ca.pem":                          {"GET": bare(d.getAuthority)},
 		"/v1/recover":                      {"GET": bare(d.getRemains), "POST": bare(d.postRecover)},
+		"/v1/openapi.yaml":                 {"GET": bare(getOpenAPI)},
 		"/healthz":                         {"GET": d.getHealth},
 		"/readyz":                          {"GET": d.getReady},
 		"/metrics":                         {"GET": d.getMetrics()},
@@ -200,7 +201,7 @@ func (d *door) getNothing(_ http.ResponseWriter, r *http.Request) error {
 	if strings.HasPrefix(r.URL.Path, "/v1/readings/") {
 		return problemf(http.StatusNotFound, "route", "a series is /v1/readings/{device}/{resource}: write each '/' inside a device's name as %%2F")
 	}
-	return problemf(http.StatusNotFound, "route", "there is no %s: see docs/api.md for the routes", r.URL.Path)
+	return problemf(http.StatusNotFound, "route", "there is no %s: see /v1/openapi.yaml for the routes", r.URL.Path)
 }
 
 // recorder remembers the status of an answer; 0 is none yet.

@@ -92,7 +92,7 @@ func TestAPathThatIsNoTextIsRefused(t *testing.T) {
 
 func TestOtherPathsAndMethodsSayWhatThereIs(t *testing.T) {
 	d := open(t, &stub{}, nil)
-	d.get("/v2").problem(t, http.StatusNotFound, "route", "docs/api.md")
+	d.get("/v2").problem(t, http.StatusNotFound, "route", "/v1/openapi.yaml")
 	res := d.do("DELETE", "/v1/readings", "", "")
 	res.problem(t, http.StatusMethodNotAllowed, "method", "GET, HEAD, POST")
 	if got := res.Header.Get("Allow"); got != "GET, HEAD, POST" {

@@ -22,19 +22,20 @@ type right struct {
 
 // rights are those of all routes of a secured site. What is not here only an admin may do.
 var rights = map[string]right{
-	"GET /":               {},
-	"POST /":              {},
-	"PUT /":               {},
-	"DELETE /":            {},
-	"GET /{$}":            {}, // the page itself asks who has no token to log in
-	"GET /console/{file}": {},
-	"POST /{$}":           {},
-	"POST /logout":        {},
-	"GET /ca.pem":         {},
-	"GET /healthz":        {},
-	"GET /readyz":         {},
-	"POST /v1/join":       {}, // these two prove themselves by a token that was typed
-	"POST " + loginPath:   {},
+	"GET /":                {},
+	"POST /":               {},
+	"PUT /":                {},
+	"DELETE /":             {},
+	"GET /{$}":             {}, // the page itself asks who has no token to log in
+	"GET /console/{file}":  {},
+	"POST /{$}":            {},
+	"POST /logout":         {},
+	"GET /ca.pem":          {},
+	"GET /v1/openapi.yaml": {},
+	"GET /healthz":         {},
+	"GET /readyz":          {},
+	"POST /v1/join":        {}, // these two prove themselves by a token that was typed
+	"POST " + loginPath:    {},
 
 	"GET /metrics":                         {role: fsm.Viewer},
 	"GET /v1/readings":                     {role: fsm.Viewer},

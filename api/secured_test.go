@@ -62,15 +62,15 @@ func openSecuredWith(t *testing.T, change func(*api.Config)) *secured {
 func asks(c *api.Config) { c.Secured = true }
 
 // setSecrets gives the site a new key.
-func setSecrets(t *testing.T, node *clustertest.Member, version uint64) *pki.Site {
-	t.Helper()
+func setSecrets(tb testing.TB, node *clustertest.Member, version uint64) *pki.Site {
+	tb.Helper()
 	private, err := pki.NewSite()
 	if err != nil {
-		t.Fatal(err)
+		tb.Fatal(err)
 	}
 	key, err := pki.OpenSite(node.Node.Site(), private)
 	if err != nil {
-		t.Fatal(err)
+		tb.Fatal(err)
 	}
 	node.MustPropose(fsm.SetSecretsCommand{Secrets: fsm.Secrets{Version: version, Site: private, Gossip: [][]byte{make([]byte, 32)}, Recovery: "age1x"}})
 	return key

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Fetches the real programs and data that the end-to-end tests talk to: libcoap,
-# tshark, iptables, ffmpeg and Chromium (Debian), footage of pedestrians (Debian's opencv-doc), a
-# weather station's hours (npm's vega-datasets), deltalake and DuckDB (PyPI),
+# tshark, iptables, ffmpeg, promtool and Chromium (Debian), footage of pedestrians (Debian's opencv-doc), a
+# weather station's hours (npm's vega-datasets), deltalake, DuckDB and schemathesis (PyPI),
 # what CoAP devices run: aiocoap (PyPI), coap, coap-cli and node-coap-client
 # (npm), what drives a browser: playwright-core and axe-core (npm), and versitygw, an S3 server (Go); with the word "engines" Spark, Flink,
 # Californium and more S3 servers too. What is there is kept.
@@ -49,17 +49,30 @@ matches() { [ -f "$1" ] && echo "$2  $1" | sha256sum --check --status; }
 # into DIRECTORY COMMAND...: runs a command in a folder.
 into() { (cd "$1" && "${@:2}"); }
 
+# extract PACKAGE PATH: puts one file of a Debian package into $work, and installs nothing.
+extract() {
+  if ! into "$work" apt-get download -qq "$1" 2>/dev/null; then
+    as_root apt-get update -qq
+    into "$work" apt-get download -qq "$1"
+  fi
+  dpkg-deb --fsys-tarfile "$work/$1"_*.deb | tar -xO ".$2" >"$work/${2##*/}"
+}
+
+# promtool: to install it would start a Prometheus. Newer Debians give it a package of its own.
+promtool() {
+  if [ -x "$peers/promtool" ]; then return; fi
+  have dpkg-deb || die "promtool comes out of a Debian package" "put promtool of Prometheus into $peers"
+  echo "fetching promtool"
+  extract prometheus /usr/bin/promtool || extract promtool /usr/bin/promtool
+  install "$work/promtool" "$peers/"
+}
+
 footage() {
   if matches "$peers/vtest.avi" "$FOOTAGE_SHA256"; then return; fi
   have dpkg-deb || die "the footage comes out of a Debian package" "put vtest.avi of OpenCV's samples into $peers"
   echo "fetching vtest.avi"
   # The package depends on much that nobody here needs: take the one file.
-  if ! into "$work" apt-get download -qq opencv-doc 2>/dev/null; then
-    as_root apt-get update -qq
-    into "$work" apt-get download -qq opencv-doc
-  fi
-  dpkg-deb --fsys-tarfile "$work"/opencv-doc_*.deb |
-    tar -xO ./usr/share/doc/opencv-doc/examples/data/vtest.avi >"$work/vtest.avi"
+  extract opencv-doc /usr/share/doc/opencv-doc/examples/data/vtest.avi
   matches "$work/vtest.avi" "$FOOTAGE_SHA256" ||
     die "vtest.avi is not the file the tests know" "sha256sum $work/vtest.avi"
   mv "$work/vtest.avi" "$peers/"
@@ -171,8 +184,10 @@ versitygw v1.8.0 versitygw & # compiles while others load
 building=$!
 programs
 footage
+promtool
 weather
 python engines/readers
+python openapi/schemathesis
 aiocoap
 node
 wait "$building"

@@ -61,13 +61,13 @@ func (g *gateway) sudo(args ...string) string {
 	return g.run(append(args, "--addr", "unix:"+filepath.Join(g.data, "skerry.sock"))...)
 }
 
-// start starts the agent and waits until it answers.
-func (g *gateway) start() {
+// start starts the agent, with further flags if any, and waits until it answers.
+func (g *gateway) start(flags ...string) {
 	g.t.Helper()
 	log, err := os.Create(g.data + ".log")
 	must(g.t, err)
 	defer log.Close()
-	cmd := exec.Command(binary(g.t), "agent", "--name", g.name, "--data", g.data)
+	cmd := exec.Command(binary(g.t), append([]string{"agent", "--name", g.name, "--data", g.data}, flags...)...)
 	cmd.Stdout, cmd.Stderr = log, log
 	must(g.t, g.space.do(cmd.Start))
 	g.t.Cleanup(func() {
