@@ -56,6 +56,9 @@ var errTrailing = errors.New("the body has more after its first JSON value: send
 // strictJSON reads one JSON object into v. A field that v does not have is an
 // error, so that a typing error is not taken for "leave it as it is".
 func strictJSON(body []byte, v any) error {
+	if !bytes.HasPrefix(bytes.TrimSpace(body), []byte("{")) { // null would pass for an empty one
+		return errors.New("the body is no JSON object: send one")
+	}
 	dec := json.NewDecoder(bytes.NewReader(body))
 	dec.DisallowUnknownFields()
 	if err := dec.Decode(v); err != nil {

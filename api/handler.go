@@ -48,7 +48,7 @@ func New(cfg Config) (http.Handler, error) {
 	// same machine. Programs send no Origin and are not touched.
 	guard := http.NewCrossOriginProtection()
 	guard.SetDenyHandler(http.HandlerFunc(refuseForeign))
-	served := d.dated(guard.Handler(mux))
+	served := d.dated(guard.Handler(plainPaths(mux)))
 	if cfg.Hosts == nil {
 		return served, nil
 	}
@@ -66,6 +66,19 @@ func (d *door) dated(next http.Handler) http.Handler {
 		w.Header()["Date"] = nil
 		if now, known := d.Site.Time(); known {
 			w.Header().Set("Date", now.UTC().Format(http.TimeFormat))
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+// plainPaths refuses the paths that a ServeMux would redirect to a shorter one. Clients follow
+// with the same method, so an empty name in DELETE /v1/devices//keys would remove device "keys".
+func plainPaths(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		p := r.URL.EscapedPath()
+		if !strings.HasPrefix(p, "/") || strings.Contains(p, "//") || strings.Contains(p+"/", "/./") || strings.Contains(p+"/", "/../") {
+			writeProblem(w, problemf(http.StatusBadRequest, "path", "a part of the path %q is empty, '.' or '..': is a name missing, or a '/' too many?", p))
+			return
 		}
 		next.ServeHTTP(w, r)
 	})

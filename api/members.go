@@ -76,12 +76,17 @@ func (d *door) deleteMember(w http.ResponseWriter, r *http.Request) error {
 
 // postVote says whether a node may have a vote.
 func (d *door) postVote(w http.ResponseWriter, r *http.Request) error {
-	var in Vote
+	var in struct {
+		Vote *bool `json:"vote"`
+	}
 	if err := readObject(w, r, maxOrderBody, "vote", &in); err != nil {
 		return err
 	}
+	if in.Vote == nil {
+		return problemf(http.StatusBadRequest, "vote", "vote is missing: give true or false")
+	}
 	takesLong(w, orderTimeout)
-	if err := d.Site.SetVote(r.Context(), r.PathValue("name"), in.Vote); err != nil {
+	if err := d.Site.SetVote(r.Context(), r.PathValue("name"), *in.Vote); err != nil {
 		return err
 	}
 	return writeJSON(w, http.StatusOK, in)

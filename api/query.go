@@ -84,9 +84,9 @@ func (q *query) limit() int {
 	return n
 }
 
-// seq reads the first of names that is given, 0 for none.
-func (q *query) seq(names ...string) fsm.Seq {
-	for _, name := range names {
+// seq reads the first of names that is given, 0 for none, and checks all.
+func (q *query) seq(names ...string) (first fsm.Seq) {
+	for _, name := range slices.Backward(names) {
 		s := q.values.Get(name)
 		if s == "" {
 			continue
@@ -95,9 +95,9 @@ func (q *query) seq(names ...string) fsm.Seq {
 		if err != nil {
 			q.fail("%s is %q: give the seq of a row, or 0", name, s)
 		}
-		return fsm.Seq(n)
+		first = fsm.Seq(n)
 	}
-	return 0
+	return first
 }
 
 // time reads a moment in microseconds since 1970, RFC 3339 or Unix seconds.

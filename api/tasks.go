@@ -129,7 +129,11 @@ func readTask(body []byte) (fsm.CreateTaskCommand, error) {
 
 // deleteTask cancels a task; its output stays.
 func (d *door) deleteTask(w http.ResponseWriter, r *http.Request) error {
-	if _, err := d.propose(r.Context(), fsm.CancelTaskCommand{ID: r.PathValue("id")}); err != nil {
+	cmd := fsm.CancelTaskCommand{ID: r.PathValue("id")}
+	if err := check("task", cmd); err != nil {
+		return err
+	}
+	if _, err := d.propose(r.Context(), cmd); err != nil {
 		return err
 	}
 	w.WriteHeader(http.StatusNoContent)
