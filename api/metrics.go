@@ -123,11 +123,11 @@ var gauges = []gauge{
 	newGauge("disk_reserve_held", "1 where the reserve for the log and for snapshots is held.", func(s *cluster.Status) float64 { return oneIf(s.Disk.ReserveHeld) }),
 	newGauge("disk_readings_bytes", "Bytes of the files of readings.", func(s *cluster.Status) float64 { return float64(s.Disk.Readings) }),
 	newGauge("disk_frames_bytes", "Bytes of the files of frames.", func(s *cluster.Status) float64 { return float64(s.Disk.Frames) }),
-	newGauge("disk_days_until_full", "Days until the disk is full, by the growth of the last hours; NaN while that is unknown.", func(s *cluster.Status) float64 {
+	newGauge("disk_until_full_seconds", "Seconds until the disk is full, by the growth of the last hours; NaN while that is unknown.", func(s *cluster.Status) float64 {
 		if s.Disk.DaysUntilFull == nil {
 			return math.NaN()
 		}
-		return *s.Disk.DaysUntilFull
+		return *s.Disk.DaysUntilFull * 24 * 3600
 	}),
 	newGauge("diverged", "1 while the nodes' states differ and no majority has the same one: nothing is shipped.", func(s *cluster.Status) float64 { return oneIf(s.Alarm != "") }),
 	newGauge("refuses_readings", "1 at a leader that refuses readings because no majority of the nodes has room.", func(s *cluster.Status) float64 { return oneIf(s.Refusing) }),
