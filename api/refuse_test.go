@@ -4,6 +4,8 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"skerry/fsm"
 )
 
 func TestAWrongRequestIsNotTakenForAnother(t *testing.T) {
@@ -22,4 +24,17 @@ func TestAWrongRequestIsNotTakenForAnother(t *testing.T) {
 			d.do(c.method, c.path, "", c.body).problem(t, http.StatusBadRequest, c.kind, c.advice)
 		})
 	}
+}
+
+func TestALoginThatCanNeverSucceedIsNotToldToTryAgain(t *testing.T) {
+	s := openSecured(t)
+	typed := s.token(fsm.AddTokenCommand{Role: fsm.Viewer, Uses: 5, Lasts: minute})
+	login := func(end string) reply {
+		return s.as(typed, "POST", "/v1/login", `{"name":"anna","hash":"`+strings.Repeat("a", 63)+end+`"}`)
+	}
+	login("0").want(t, http.StatusOK, nil)
+	login("1").problem(t, http.StatusConflict, "exists", "new secret") // it has the same ID
+	login("0").want(t, http.StatusOK, nil)
+	s.node.MustPropose(fsm.RemoveTokensCommand{ID: "aaaaaaaa"})
+	login("0").problem(t, http.StatusConflict, "exists", "new secret")
 }

@@ -195,6 +195,9 @@ func (d *door) useToken(r *http.Request, given pki.Token, cmd fsm.UseTokenComman
 	case typed.Role == fsm.Gateway:
 		return own, unauthorized("token", "this token is for gateways: run skerry join with it on a new one, and have an admin make one for you with skerry token create")
 	}
+	if _, counts := d.Site.Allows(cmd.Lasting); !counts && slices.Contains(typed.For, cmd.Lasting.ID()) {
+		return own, problemf(http.StatusConflict, "exists", "this token was changed for token %s before, which is removed or has another secret: log in with a new secret", cmd.Lasting.ID())
+	}
 	if typed.Refuses(view.LogTime()) == fsm.Stored { // else nothing comes of it
 		text := fmt.Sprintf("%s logs in by token %s with role %s", plainOrQuoted(cmp.Or(typed.Name, cmd.Name)), typed.Hash.ID(), typed.Role)
 		if err := d.note(r, text); err != nil {
