@@ -42,6 +42,25 @@ func (d *door) postSync(w http.ResponseWriter, r *http.Request) error {
 	return writeJSON(w, http.StatusOK, done)
 }
 
+// postReship answers when the site has given up its tables for new ones in this node's bucket.
+func (d *door) postReship(w http.ResponseWriter, r *http.Request) error {
+	cloud, err := d.cloud()
+	if err != nil {
+		return err
+	}
+	takesLong(w, syncTimeout)
+	ctx, cancel := context.WithTimeout(r.Context(), syncTimeout)
+	defer cancel()
+	switch refused, err := cloud.Reship(ctx); {
+	case refused:
+		return problemf(http.StatusConflict, "no-reship", "%s", err)
+	case err != nil:
+		return syncProblem(err)
+	}
+	w.WriteHeader(http.StatusNoContent)
+	return nil
+}
+
 // syncProblem keeps the text of a bucket's fault, which the operator who asked
 // for the sync can act on.
 func syncProblem(err error) error {

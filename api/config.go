@@ -111,6 +111,9 @@ type Cloud interface {
 	// Sync cuts, ships, and returns when the bucket has all that was committed
 	// at the call.
 	Sync(ctx context.Context) (any, error)
+	// Reship has the site ship all that it holds into this node's empty bucket, and does not wait
+	// for that. refused tells that err is no fault, but the reason not to do it.
+	Reship(ctx context.Context) (refused bool, err error)
 }
 
 // ErrTooLarge: a message is over its bound in bytes or records.

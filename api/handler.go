@@ -124,6 +124,7 @@ func (d *door) routes() map[string]methods {
 		"/v1/tasks":                        {"GET": d.getTasks, "POST": bare(d.postTask)},
 		"/v1/tasks/{id}":                   {"GET": d.getTask, "DELETE": bare(d.deleteTask)},
 		"/v1/cloud":                        {"GET": bare(d.getCloud)},
+		"/v1/cloud/reship":                 {"POST": bare(d.postReship)},
 		"/v1/cloud/sync":                   {"POST": bare(d.postSync)},
 		"/v1/devices/{device}/data":        {"DELETE": bare(d.deleteData)},
 		"/v1/data":                         {"DELETE": d.deleteMatching},

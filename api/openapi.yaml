@@ -448,6 +448,16 @@ paths:
         '404': {$ref: '#/components/responses/Problem', description: "The node has no bucket."}
         4XX: {$ref: '#/components/responses/Problem'}
         5XX: {$ref: '#/components/responses/Problem'}
+  /v1/cloud/reship:
+    post:
+      summary: Give up the tables, and ship all that the site holds into this node's empty bucket
+      security: [{token: [admin]}]
+      responses:
+        '204': {description: The new tables are begun. The rows follow.}
+        '404': {$ref: '#/components/responses/Problem', description: "The node has no bucket."}
+        '409': {$ref: '#/components/responses/Problem', description: "The bucket is not empty, or another node leads and reports no trouble with its own."}
+        4XX: {$ref: '#/components/responses/Problem'}
+        5XX: {$ref: '#/components/responses/Problem'}
   /v1/retention:
     get:
       summary: What the site keeps

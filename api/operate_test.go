@@ -157,6 +157,8 @@ type bucket struct{ err error }
 func (b bucket) Status() any                       { return map[string]int{"backlog": 5} }
 func (b bucket) Sync(context.Context) (any, error) { return map[string]int{"backlog": 0}, b.err }
 
+func (b bucket) Reship(context.Context) (bool, error) { return b.err != nil, b.err }
+
 func TestTheBucketIsShownAndSynced(t *testing.T) {
 	d := open(t, &stub{}, func(c *api.Config) { c.Cloud = bucket{} })
 	for path, want := range map[string]string{"/v1/cloud": `{"backlog":5}`, "/v1/status": `"cloud":{"backlog":5}`} {
@@ -170,6 +172,7 @@ func TestTheBucketIsShownAndSynced(t *testing.T) {
 	none := open(t, &stub{}, nil)
 	none.get("/v1/cloud").problem(t, http.StatusNotFound, "no-cloud", "--cloud")
 	failing := open(t, &stub{}, func(c *api.Config) { c.Cloud = bucket{errors.New("put data: no space left")} })
+	failing.do("POST", "/v1/cloud/reship", "", "").problem(t, http.StatusConflict, "no-reship", "no space left")
 	failing.do("POST", "/v1/cloud/sync", "", "").problem(t, http.StatusServiceUnavailable, "bucket", "no space left")
 }
 

@@ -241,6 +241,23 @@ func TestAConnectionCarriesOneRequestAtATime(t *testing.T) {
 	}
 }
 
+// full is a site whose disks take no readings.
+type full struct{ api.Site }
+
+func (full) Propose(context.Context, fsm.Command) (fsm.Result, error) {
+	return fsm.Result{}, cluster.ErrDiskFull
+}
+
+func TestAnAdminCanOrderAReshipWhileTheDisksAreFull(t *testing.T) {
+	s := openSecuredWith(t, func(c *api.Config) { c.Secured, c.Site, c.Cloud = true, full{c.Site}, bucket{} })
+	for role, want := range map[fsm.Role]int{fsm.Operator: http.StatusForbidden, fsm.Admin: http.StatusNoContent} {
+		token := s.token(fsm.AddTokenCommand{Role: role, Name: role.String()})
+		if got := s.as(token, "POST", "/v1/cloud/reship", ""); got.StatusCode != want {
+			t.Errorf("as %s: %d %s, want %d", role, got.StatusCode, got.body, want)
+		}
+	}
+}
+
 func TestATokenLives(t *testing.T) {
 	s := openSecured(t)
 	admin := s.token(fsm.AddTokenCommand{Role: fsm.Admin, Name: "root at n1"})

@@ -28,6 +28,11 @@
 // So each leader reads the log from the last mark on and proposes the marks
 // that are missing before it ships anything.
 //
+// # Editions
+//
+// On an admin's order a site gives up its tables for empty ones: see Syncer.Reship. The state,
+// each commit and each mark name the edition of the tables, and they have to agree.
+//
 // # Orphans
 //
 // A file that no commit ever named is left where a leader ended between a put

@@ -22,6 +22,9 @@ func (x *session) eraseNext(ctx context.Context, t *table) (more bool, err error
 		return false, err
 	}
 	erasures, version := view.Erasures()
+	if err := x.current(view); err != nil {
+		return false, err
+	}
 	x.s.node.BucketClean(t.stream, t.erased)
 	if t.erased >= version {
 		return false, nil

@@ -37,6 +37,7 @@ type View interface {
 	Last(s fsm.Stream) fsm.Seq
 	LastClosed(s fsm.Stream) fsm.Seq
 	Cuts(s fsm.Stream, from fsm.Seq) []fsm.Cut
+	Edition() fsm.Edition
 	Synced(s fsm.Stream) (ranges []fsm.Interval, version uint64)
 	Gaps(after fsm.Seq) []fsm.Gap
 	Erasures() (e fsm.Erasures, version uint64)

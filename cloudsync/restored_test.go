@@ -2,16 +2,12 @@ package cloudsync_test
 
 import (
 	"errors"
-	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"skerry/cloudsync"
-	"skerry/cloudsync/delta"
 	"skerry/fsm"
 )
 
@@ -105,33 +101,4 @@ func TestARestoredSiteErasesAgainWhatWasErasedAfterItWasSaved(t *testing.T) {
 		}
 		sound(t, root)
 	})
-}
-
-func TestARestoredSiteSaysHowToShipAgainAndThatWorks(t *testing.T) {
-	was, syncer, root := old(t, "n1")
-	s := restored(was, 10)
-	s.post(5)
-	y := syncer(s)
-	stop := leading(s, y)
-	err := y.Sync(t.Context())
-	for _, want := range []string{"commit 2 of", "without this commit and the later ones"} {
-		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Fatalf("Sync = %v, want %q in it", err, want)
-		}
-	}
-	stop()
-	bucket, copied := bucketIn(t)
-	if err := os.CopyFS(copied, os.DirFS(root)); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.Remove(filepath.Join(copied, s.genesis.Site, "readings", delta.Name(2))); err != nil {
-		t.Fatal(err)
-	}
-	s.elect()
-	y = newSyncer(s, "n1", bucket)
-	leading(s, y)
-	synced(t, y)
-	if got := sound(t, copied).Tables[fsm.Readings].Rows; got != 15 {
-		t.Errorf("the copy has %d rows, want 15", got)
-	}
 }

@@ -62,6 +62,9 @@ func (x *session) wake() {
 // open reads the end of a table's log.
 func (x *session) open(ctx context.Context, view View, stream fsm.Stream) error {
 	synced, version := view.Synced(stream)
+	if err := x.current(view); err != nil {
+		return err
+	}
 	t, err := openTable(ctx, x.s.bucket, stream, x.me, synced, version)
 	if errors.Is(err, ErrForeign) { // skerry's own rows count all the same
 		if err := x.mark(ctx, t); err != nil {
@@ -183,7 +186,10 @@ func (x *session) mark(ctx context.Context, t *table) error {
 	}
 	synced, _ := view.Synced(t.stream)
 	for _, r := range minus(t.has, synced) {
-		err := propose(ctx, x.lead, fsm.SyncedCommand{Stream: t.stream, First: r.First, Last: r.Last, Version: t.shipped})
+		err := propose(ctx, x.lead, fsm.SyncedCommand{Stream: t.stream, First: r.First, Last: r.Last, Version: t.shipped, Edition: x.me.edition})
+		if errors.Is(err, fsm.Refusal(fsm.Precondition)) {
+			return ErrEdition
+		}
 		if errors.Is(err, fsm.Refusal(fsm.BadRange)) {
 			return fmt.Errorf("%s %d to %d: %w", t.stream, r.First, r.Last, ErrAhead)
 		}
@@ -204,6 +210,9 @@ func (x *session) shipCuts(ctx context.Context, t *table) (more bool, err error)
 		return false, err
 	}
 	synced, _ := view.Synced(t.stream)
+	if err := x.current(view); err != nil {
+		return false, err
+	}
 	settled := fsm.IntervalSet(synced)
 	cuts := view.Cuts(t.stream, settled.Prefix()+1)
 	all := settled
@@ -277,6 +286,9 @@ func (x *session) shipGaps(ctx context.Context, view View) (more bool, err error
 		return false, err
 	}
 	gaps := view.Gaps(t.has.Prefix()) // as they are for good
+	if err := x.current(view); err != nil {
+		return false, err
+	}
 	gaps = slices.DeleteFunc(gaps, func(g fsm.Gap) bool { return g.Seq > closed })
 	f, err := gapsFile(gaps[:min(len(gaps), maxGaps)], time.Now())
 	if err != nil {

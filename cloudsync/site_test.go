@@ -60,6 +60,7 @@ type site struct {
 	cuts        [2][]fsm.Cut
 	gaps        []fsm.Gap
 	closedGaps  int
+	edition     fsm.Edition
 	synced      [3]fsm.IntervalSet
 	version     [3]uint64
 	applied     chan struct{}
@@ -226,6 +227,14 @@ func (s *site) propose(term uint64, cmd fsm.Command) (fsm.Result, error) {
 		defer s.mu.Unlock()
 		s.erased++
 		s.erasures = append(s.erasures, fsm.Erasure{Device: c.Device, Before: c.Before, UpTo: *c.UpTo, Version: s.erased})
+	case fsm.ReshipCommand:
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.edition, s.synced, s.version, s.gaps, s.closedGaps = c.To, [3]fsm.IntervalSet{}, [3]uint64{}, nil, 0
+		if last := s.cuts[fsm.Readings][0].First - 1; last > 0 {
+			s.gaps = []fsm.Gap{{Seq: 1, First: 1, Last: last, Count: uint64(last), Reason: "dropped before"}}
+		}
+		s.changed()
 	case fsm.CloseGapsCommand:
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -236,6 +245,9 @@ func (s *site) propose(term uint64, cmd fsm.Command) (fsm.Result, error) {
 		defer s.mu.Unlock()
 		if term != s.term {
 			return fsm.Result{Outcomes: []fsm.Outcome{{Code: fsm.WrongTerm}}}, nil
+		}
+		if c.Edition != s.edition {
+			return fsm.Result{Outcomes: []fsm.Outcome{{Code: fsm.Precondition}}}, nil
 		}
 		closed := len(s.gaps)
 		if c.Stream != fsm.Gaps {
@@ -384,6 +396,12 @@ func (v view) Incarnation() uint64 {
 	v.s.mu.Lock()
 	defer v.s.mu.Unlock()
 	return v.s.incarnation
+}
+
+func (v view) Edition() fsm.Edition {
+	v.s.mu.Lock()
+	defer v.s.mu.Unlock()
+	return v.s.edition
 }
 
 func (v view) SharedUpTo(incarnation uint64, stream fsm.Stream) fsm.Seq {

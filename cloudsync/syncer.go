@@ -103,14 +103,29 @@ func (s *Syncer) Duty(ctx context.Context, lead *cluster.Lead) { s.Lead(ctx, lea
 
 // Lead is Duty with the term's parts by themselves. It returns when ctx is done.
 func (s *Syncer) Lead(ctx context.Context, term uint64, lead Proposer) {
+	for ctx.Err() == nil {
+		edition := s.edition(ctx)
+		shipping, stop := context.WithCancel(ctx)
+		var watcher sync.WaitGroup
+		watcher.Go(func() {
+			defer stop()
+			s.awaitReship(ctx, edition)
+		})
+		s.leadEdition(shipping, edition, term, lead)
+		watcher.Wait()
+	}
+}
+
+// leadEdition ships until ctx is done, or the site has given up the tables of an edition.
+func (s *Syncer) leadEdition(ctx context.Context, edition fsm.Edition, term uint64, lead Proposer) {
 	defer s.follow()
 	for stream := range s.upkeep {
 		s.upkeep[stream] = upkeep{look: time.Now().Add(s.pauses.look)}
 	}
 	next := backoff{pauses: &s.pauses}
-	for ctx.Err() == nil {
+	for ctx.Err() == nil && s.edition(ctx) <= edition {
 		err := s.session(ctx, term, lead)
-		if ctx.Err() != nil {
+		if ctx.Err() != nil || s.edition(ctx) > edition {
 			return
 		}
 		if termIsOver(err) {
@@ -154,7 +169,7 @@ func termIsOver(err error) bool {
 
 // needsPeople reports whether an error stays until somebody mends its cause.
 func needsPeople(err error) bool {
-	for _, e := range []error{ErrHistory, ErrParted, ErrForeign, ErrGone, ErrLog, ErrAhead, target.ErrUnsafe, target.ErrRefused, delta.ErrNewer, cluster.ErrDiverged} {
+	for _, e := range []error{ErrHistory, ErrParted, ErrForeign, ErrGone, ErrEdition, ErrLog, ErrAhead, target.ErrUnsafe, target.ErrRefused, delta.ErrNewer, cluster.ErrDiverged} {
 		if errors.Is(err, e) {
 			return true
 		}
@@ -164,7 +179,7 @@ func needsPeople(err error) bool {
 
 // ofOneTable reports whether an error leaves the other tables alone.
 func ofOneTable(err error) bool {
-	for _, e := range []error{ErrHistory, ErrParted, ErrGone, ErrAhead, target.ErrUnsafe, target.ErrRefused, cluster.ErrDiverged} {
+	for _, e := range []error{ErrHistory, ErrParted, ErrGone, ErrEdition, ErrAhead, target.ErrUnsafe, target.ErrRefused, cluster.ErrDiverged} {
 		if errors.Is(err, e) {
 			return false
 		}
@@ -215,13 +230,11 @@ func (s *Syncer) begin(ctx context.Context, term uint64, lead Proposer) (*sessio
 	if err != nil {
 		return nil, err
 	}
-	epoch, ok := epochOf(view, term)
-	if !ok {
-		return nil, fsm.Refusal(fsm.NoGenesis)
+	me, err := s.writer(view, term)
+	if err != nil {
+		return nil, err
 	}
-	x := &session{s: s, lead: lead, pauses: &s.pauses, me: writer{
-		site: s.node.Site(), node: s.node.Name(), engine: "skerry/" + s.cfg.Version, url: s.cfg.URL, epoch: epoch, shared: view.SharedUpTo,
-	}}
+	x := &session{s: s, lead: lead, pauses: &s.pauses, me: me}
 	for stream := range x.tables {
 		x.parked[stream].pauses = x.pauses
 		if err := x.park(fsm.Stream(stream), x.open(ctx, view, fsm.Stream(stream))); err != nil {
@@ -235,6 +248,18 @@ func (s *Syncer) begin(ctx context.Context, term uint64, lead Proposer) (*sessio
 	}
 	s.cfg.Log.Info("shipping to the bucket", "url", s.cfg.URL, "node", x.me.node, "term", term)
 	return x, nil
+}
+
+// writer is this node in a term.
+func (s *Syncer) writer(view View, term uint64) (writer, error) {
+	epoch, ok := epochOf(view, term)
+	if !ok {
+		return writer{}, fsm.Refusal(fsm.NoGenesis)
+	}
+	return writer{
+		site: s.node.Site(), node: s.node.Name(), engine: "skerry/" + s.cfg.Version, url: s.cfg.URL,
+		epoch: epoch, edition: view.Edition(), shared: view.SharedUpTo,
+	}, nil
 }
 
 // wait returns at the next wish or application of a command, after a pause

@@ -16,8 +16,8 @@ import (
 	"skerry/fsm"
 )
 
-// shipToCopy is the way on from a commit that cannot be taken back. An empty bucket is none: see ErrGone.
-const shipToCopy = `ship to a copy of the bucket without this commit and the later ones (docs/cloud.md, "Going on in a copy")`
+// shipAnew is the way on from tables that cannot be mended.
+const shipAnew = "give all gateways an empty bucket or prefix as --cloud and run skerry cloud reship"
 
 var (
 	// ErrFenced: a later leader has claimed the table. It is the end of
@@ -30,13 +30,16 @@ var (
 	// ErrParted: rows under seqs of this site's that are not its own. They
 	// must not count as shipped: the site's own would never be.
 	ErrParted = errors.New("the bucket has rows that the old site stored after the snapshot file of this one was written: " +
-		"restore a newer file, or " + shipToCopy)
+		"restore a newer file, or " + shipAnew)
 	// ErrForeign: somebody else changed the table's rows or settings.
 	ErrForeign = errors.New("another writer changed the table")
 	// ErrGone: commits of this site are not in the bucket any more, as when a
 	// disk is not mounted and its folder is empty. To go on there would leave a
 	// hole in the log that no reader gets over.
-	ErrGone = errors.New("the bucket lacks what this site has shipped: mount or bring back the right one, then run skerry cloud sync")
+	ErrGone = errors.New("the bucket lacks what this site has shipped: check --cloud of the leader, mount or bring back the right one, then run skerry cloud sync; " +
+		"if it is lost for good, " + shipAnew)
+	// ErrEdition: the site has given these tables up, or was restored from a file of before they began.
+	ErrEdition = errors.New("these are not the tables that the site ships to: start this gateway with the --cloud that has them, or " + shipAnew)
 	// ErrLog: the table's log is not the one that skerry wrote.
 	ErrLog = errors.New("the table's log is damaged: see cloud verify")
 )
@@ -46,6 +49,7 @@ type writer struct {
 	site, node, engine string
 	url                string // of the bucket
 	epoch              delta.Epoch
+	edition            fsm.Edition
 	// shared is the last seq up to which the rows of another incarnation are
 	// this one's too.
 	shared func(incarnation uint64, s fsm.Stream) fsm.Seq
@@ -90,14 +94,17 @@ type table struct {
 	leftovers []target.Object // found by the last listing, and still to be removed
 }
 
+// newTable is a table before its first commit.
+func newTable(bucket target.Target, stream fsm.Stream, me writer) *table {
+	return &table{bucket: bucket, prefix: tablePrefix(me.site, stream), stream: stream, me: me, version: -1, aside: map[string]time.Time{}}
+}
+
 // openTable reads a log from commit `from` on, the last that the site's marks
 // know (0 for none); synced is what they say the table has. With ErrForeign the log was read to its
 // end all the same.
 func openTable(ctx context.Context, bucket target.Target, stream fsm.Stream, me writer, synced fsm.IntervalSet, from uint64) (*table, error) {
-	t := &table{
-		bucket: bucket, prefix: tablePrefix(me.site, stream), stream: stream, me: me,
-		version: int64(from) - 1, has: synced, shipped: from, aside: map[string]time.Time{},
-	}
+	t := newTable(bucket, stream, me)
+	t.version, t.has, t.shipped = int64(from)-1, synced, from
 	err := t.advance(ctx)
 	if err == nil && t.version < int64(from) {
 		err = t.openCut(ctx, from)
@@ -116,10 +123,13 @@ func (t *table) openCut(ctx context.Context, from uint64) error {
 		return err
 	}
 	if t.book.from < int64(from) {
-		if t.version = int64(from) - 1; from == 0 {
-			return nil // a new table
+		if t.version = int64(from) - 1; from == 0 && t.me.edition == 0 {
+			return nil // a new table; those of later editions are made by Reship
 		}
 		return fmt.Errorf("commit %d of %s: %w", from, t.prefix, ErrGone)
+	}
+	if m := t.book.metaData; t.me.edition != 0 && (m == nil || m.ID != t.id()) {
+		return fmt.Errorf("checkpoint %d of %s: %w", t.version, t.prefix, ErrEdition)
 	}
 	unknown := false
 	for _, f := range t.book.files {
@@ -192,7 +202,7 @@ func (t *table) foreignChange() error {
 	}
 	n, what := t.foreign.First()
 	if t.foreign.ForGood() {
-		return fmt.Errorf("%w: commit %d of %s, %s, asks more of readers than skerry knows: %s", ErrForeign, n, t.prefix, what, shipToCopy)
+		return fmt.Errorf("%w: commit %d of %s, %s, asks more of readers than skerry knows: %s", ErrForeign, n, t.prefix, what, shipAnew)
 	}
 	if n == 0 {
 		return fmt.Errorf("%w: %s holds a table that is not of this site, by %s: take it away, or ship to another URL", ErrForeign, t.prefix, what)
@@ -252,6 +262,9 @@ func (t *table) apply(n int64, body []byte) error {
 		return fmt.Errorf("%w: %w", ErrLog, err)
 	}
 	own := c.Own()
+	if own == nil && t.me.edition != 0 && n == int64(t.shipped) {
+		return ErrEdition // in the right table the site made this commit
+	}
 	if own == nil {
 		t.foreign.Apply(n, c, t.metaData(time.Time{}))
 	} else if err := t.check(n, own); err != nil {
@@ -296,6 +309,9 @@ func (t *table) check(n int64, own *delta.Info) error {
 	}
 	if t.sum != "" && own.Previous != t.sum {
 		return fmt.Errorf("%w: it does not follow the commit before", ErrLog)
+	}
+	if fsm.Edition(own.Edition) != t.me.edition {
+		return ErrEdition
 	}
 	order, err := own.Epoch.Compare(t.me.epoch)
 	switch {
@@ -366,14 +382,22 @@ func (t *table) commit(now time.Time, operation string) *delta.Commit {
 		IsBlindAppend: true, EngineInfo: t.me.engine,
 		Skerry: &delta.Info{
 			Format: delta.FormatVersion, Site: t.me.site, Stream: t.stream.String(), Commit: t.version + 1,
-			Epoch: t.me.epoch, Node: t.me.node, Previous: t.sum, Pending: []delta.Range{}, Erased: t.erased,
+			Epoch: t.me.epoch, Node: t.me.node, Edition: uint64(t.me.edition), Previous: t.sum, Pending: []delta.Range{}, Erased: t.erased,
 		},
 	}}
 }
 
+// id is the table's UUID. That of a later edition is known after a restore too, which changes the lineage.
+func (t *table) id() string {
+	if t.me.edition != 0 {
+		return delta.TableID(fmt.Sprint(t.me.site, "/", t.me.edition), t.stream.String())
+	}
+	return delta.TableID(t.me.epoch.Lineage, t.stream.String())
+}
+
 func (t *table) metaData(now time.Time) *delta.MetaData {
 	return &delta.MetaData{
-		ID: delta.TableID(t.me.epoch.Lineage, t.stream.String()), Name: t.me.site + "_" + t.stream.String(),
+		ID: t.id(), Name: t.me.site + "_" + t.stream.String(),
 		Format:       delta.Format{Provider: "parquet", Options: map[string]string{}},
 		SchemaString: delta.SchemaString(columnsOf(t.stream)), PartitionColumns: []string{},
 		Configuration: map[string]string{

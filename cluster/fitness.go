@@ -6,9 +6,11 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"skerry/cluster/rowstore"
 	"skerry/cluster/space"
 	"skerry/cluster/survey"
 	"skerry/cluster/transport"
+	"skerry/fsm"
 )
 
 const (
@@ -29,7 +31,7 @@ type fitness struct {
 
 // leaveLead hands the lead to a fitter voter, if there is one.
 func (l *leadership) leaveLead(ctx context.Context, f *fitness, list []survey.Answer) {
-	lacks := l.replica.MissingCount() > 0
+	lacks := l.replica.MissingCount() > 0 || l.cannotShip(l.id.ID)
 	switch {
 	case !lacks:
 		f.lacks = time.Time{}
@@ -45,12 +47,24 @@ func (l *leadership) leaveLead(ctx context.Context, f *fitness, list []survey.An
 		to = l.fittest(list, func(a survey.Answer) bool { return a.Report.Room == space.OK })
 	case lacks && time.Since(f.lacks) >= lackPatience:
 		why = "all rows"
-		to = l.fittest(list, func(a survey.Answer) bool { return a.Report.Room == space.OK && a.Report.Missing == 0 })
+		to = l.fittest(list, func(a survey.Answer) bool {
+			return a.Report.Room == space.OK && a.Report.Missing == 0 && !l.cannotShip(a.Server.ID)
+		})
 	}
 	if to != "" {
 		f.handed = time.Now()
 		l.handOn(ctx, to, why)
 	}
+}
+
+// cannotShip reports whether there is a bucket, and it lacks rows of which a server has let go.
+func (l *leadership) cannotShip(id raft.ServerID) (cannot bool) {
+	l.replica.Read(func(s *fsm.State) {
+		for _, of := range rowstore.Streams {
+			cannot = cannot || l.bucketClean[of].Load() > 0 && s.CopiesFrom(string(id), of) > s.Settled(of)+1
+		}
+	})
+	return cannot
 }
 
 // handOn hands the lead to a voter that has what this one lacks.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -242,6 +243,24 @@ func TestOneFullDiskLetsGoOfCopiesThatAMajorityKeeps(t *testing.T) {
 			return st.CopiesFrom == 1 && st.Missing == 0
 		})
 		l.check()
+	})
+}
+
+func TestALeaderWithoutCopiesOfWhatIsToBeShippedAgainHandsTheLeadOn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := clustertest.Open(t, 3, nil, unmerged)
+		marked(t, s, shelves(t, s, newLedger(t, s), 8)-1)
+		was := s.Leader()
+		was.BucketClean(fsm.Readings, 0)           // it has a bucket
+		was.LeaveRoom(clustertest.Reserve * 5 / 2) // too little to get copies back
+		<-time.After(time.Minute)
+		was.MustPropose(fsm.LetGoCommand{Term: was.Status().Term, Server: was.Members()[slices.Index(s.Nodes, was)].ID, Before: 11})
+		<-time.After(time.Minute)
+		if st := was.Status(); s.Leader() != was || st.CopiesFrom != 11 {
+			t.Fatalf("it is %s with copies from %d, want leader from 11: the bucket has all", st.State, st.CopiesFrom)
+		}
+		was.MustPropose(fsm.ReshipCommand{To: 7})
+		elected(s, was)
 	})
 }
 

@@ -123,6 +123,7 @@ var rareCommands = map[Op]func(op Op, body []byte) (rareCommand, error){
 	OpRemoveTokens:      decodeAs[RemoveTokensCommand],
 	OpReincarnate:       decodeAs[ReincarnateCommand],
 	OpDemote:            decodeAs[DemoteCommand],
+	OpReship:            decodeAs[ReshipCommand],
 	OpTrial:             decodeAs[Trial],
 }
 

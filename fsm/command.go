@@ -39,6 +39,7 @@ const (
 	OpRemoveTokens
 	OpReincarnate // a survivor goes on alone, as another history
 	OpDemote      // whether a node is to have no vote
+	OpReship      // give up the tables for empty ones
 )
 
 // OpTrial is of TrialLevel: no release uses it.
@@ -143,6 +144,8 @@ type SyncedCommand struct {
 	First   Seq    `cbor:"3,keyasint"`
 	Last    Seq    `cbor:"4,keyasint"`
 	Version uint64 `cbor:"5,keyasint"`
+	// Edition is that of the table. Any other than the site's is refused with Precondition.
+	Edition Edition `cbor:"6,keyasint,omitempty"`
 }
 
 // CreateTaskCommand starts a task. ID is chosen by the proposer; the same ID

@@ -31,6 +31,7 @@ type model struct {
 	counted  map[fsm.Seq]int     // by reading: which gap counts it
 	tasks    map[string]*fsm.Task
 	homes    homes
+	edition  fsm.Edition
 }
 
 type modelKey struct {
@@ -173,6 +174,9 @@ func (m *model) rare(cmd fsm.Command, term uint64) fsm.Outcome {
 		if c.Term != term {
 			return fsm.Outcome{Code: fsm.WrongTerm}
 		}
+		if c.Edition != m.edition {
+			return fsm.Outcome{Code: fsm.Precondition}
+		}
 		if c.First < 1 || c.First > c.Last || int(c.Last) > closed {
 			return fsm.Outcome{Code: fsm.BadRange}
 		}
@@ -199,6 +203,8 @@ func (m *model) rare(cmd fsm.Command, term uint64) fsm.Outcome {
 			m.told = len(m.gaps)
 		}
 		return fsm.Outcome{Code: fsm.Stored, First: fsm.Seq(m.told), Known: known}
+	case fsm.ReshipCommand:
+		return m.reship(c)
 	case fsm.RetainCommand:
 		return m.retain(c, term)
 	case fsm.CreateTaskCommand:
@@ -267,6 +273,21 @@ func (m *model) retain(c fsm.RetainCommand, term uint64) fsm.Outcome {
 	}
 	m.from = c.From
 	return fsm.Outcome{Code: fsm.Stored, First: c.From}
+}
+
+// reship is as if nothing had ever been shipped, and all was dropped at once.
+func (m *model) reship(c fsm.ReshipCommand) fsm.Outcome {
+	if c.To == m.edition {
+		return fsm.Outcome{Code: fsm.Stored, Known: true}
+	}
+	if c.From != m.edition {
+		return fsm.Outcome{Code: fsm.Precondition}
+	}
+	drop := fsm.RetainCommand{From: m.from, Reason: "dropped before these tables began"}
+	m.edition, m.from, m.gaps, m.told = c.To, 1, nil, 0
+	m.synced, m.counted = [3]map[fsm.Seq]bool{{}, {}, {}}, map[fsm.Seq]int{}
+	m.retain(drop, 0)
+	return fsm.Outcome{Code: fsm.Stored}
 }
 
 func (m *model) run(cmd fsm.Command, term uint64) fsm.Outcome {

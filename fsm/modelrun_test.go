@@ -92,14 +92,17 @@ func drawCommand(t *rapid.T, m *model, s *fsm.State, term uint64) fsm.Command {
 	if known := m.tasks[task]; known != nil {
 		attempt, cursor = known.Attempt, known.Cursor
 	}
-	switch rapid.IntRange(0, 24).Draw(t, "command") {
+	edition := m.edition - min(m.edition, rapid.SampledFrom([]fsm.Edition{0, 0, 0, 1}).Draw(t, "editions late"))
+	switch rapid.IntRange(0, 25).Draw(t, "command") {
 	case 0:
 		return fsm.CutCommand{}
 	case 1:
 		stream := fsm.Stream(rapid.IntRange(0, 2).Draw(t, "stream"))
-		return fsm.SyncedCommand{Term: duty, Stream: stream, First: fsm.Seq(seq.Draw(t, "first")), Last: fsm.Seq(seq.Draw(t, "last"))}
+		return fsm.SyncedCommand{Term: duty, Stream: stream, Edition: edition, First: fsm.Seq(seq.Draw(t, "first")), Last: fsm.Seq(seq.Draw(t, "last"))}
 	case 2:
 		return fsm.CloseGapsCommand{Term: duty}
+	case 20:
+		return fsm.ReshipCommand{From: edition, To: edition + fsm.Edition(rapid.IntRange(1, 2).Draw(t, "step"))}
 	case 19:
 		begins := []fsm.Seq{0, m.from, fsm.Seq(len(m.rows)) + 2, s.LastClosed(fsm.Readings) + 1}
 		for _, c := range s.Cuts(fsm.Readings) {

@@ -70,7 +70,7 @@ func (s *State) restoreValues(p *snapshotReader) {
 	}
 	s.genesis, s.begun, s.incarnation = v.Genesis, v.Begun, v.Incarnation
 	s.logTime, s.received, s.clockUnknown = v.LogTime, v.Received, v.ClockUnknown
-	s.chain.index, s.chain.sum, s.versions = v.DigestIndex, v.Digest, v.Versions
+	s.chain.index, s.chain.sum, s.versions, s.edition = v.DigestIndex, v.Digest, v.Versions, v.Edition
 	s.registry.version, s.documents.version = v.RegistryVersion, v.DocumentVersion
 	s.seen, s.seenAt, s.demoted, s.trial, s.tokens = v.Seen, v.SeenAt, v.Demoted, v.Trial, v.Tokens
 	r := &s.retained

@@ -75,6 +75,8 @@ type snapshotValues struct {
 
 	KeySecrets *KeySecrets `cbor:"24,keyasint,omitempty"` // nil while there is that of Genesis alone
 
+	Edition Edition `cbor:"25,keyasint,omitempty"`
+
 	Trial string `cbor:"255,keyasint,omitempty"` // of TrialLevel
 }
 
@@ -122,7 +124,7 @@ func (s *State) Snapshot() *Snapshot {
 		values: snapshotValues{
 			Genesis: s.genesis, Begun: s.begun, Incarnation: s.incarnation,
 			LogTime: s.logTime, Received: s.received, ClockUnknown: s.clockUnknown,
-			DigestIndex: s.chain.index, Digest: s.chain.sum, Versions: s.versions,
+			DigestIndex: s.chain.index, Digest: s.chain.sum, Versions: s.versions, Edition: s.edition,
 			RegistryVersion: s.registry.version, DocumentVersion: s.documents.version,
 			Seen: s.seen, SeenAt: s.seenAt, Demoted: s.demoted, Trial: s.trial, Tokens: s.tokens,
 			Retention: r.settings, RetentionVersion: r.version, RetainedFrom: r.from, Lost: r.lost,

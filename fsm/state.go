@@ -53,6 +53,7 @@ type State struct {
 	frames   frameHead
 
 	cuts     [2][]Cut // of readings and frames
+	edition  Edition  // of the tables that the next three speak of
 	synced   [streams]IntervalSet
 	versions [streams]uint64 // last ship counter
 	gaps     []Gap           // that their table lacks, by seq

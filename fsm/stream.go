@@ -31,6 +31,9 @@ func (s *State) closed(c Closed) {
 // apply adds a range to what the bucket has. The version only goes up,
 // whatever the order in which a leader's marks come.
 func (c SyncedCommand) apply(s *State) Outcome {
+	if c.Edition != s.edition {
+		return Outcome{Code: Precondition}
+	}
 	if c.First < 1 || c.First > c.Last || c.Last > s.LastClosed(c.Stream) {
 		return Outcome{Code: BadRange}
 	}

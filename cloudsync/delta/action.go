@@ -91,6 +91,8 @@ type Info struct {
 	Commit int64  `json:"commit"` // the commit's own number
 	Epoch  Epoch  `json:"epoch"`
 	Node   string `json:"node"`
+	// Edition is the same in all commits of a site's three tables, and 0 in its first tables.
+	Edition uint64 `json:"edition,omitempty"`
 	// Range is what the commit adds, nil for a claim.
 	Range *Range `json:"range,omitempty"`
 	// Rewrites is the range whose rows the commit puts into another file, nil in others.

@@ -151,6 +151,12 @@ func (v *View) Synced(of fsm.Stream) (ranges []fsm.Interval, version uint64) {
 	return ranges, version
 }
 
+// Edition is that of the tables which the site ships to.
+func (v *View) Edition() (e fsm.Edition) {
+	v.read(func(s *fsm.State) { e = s.Edition() })
+	return e
+}
+
 // Erasures are those that may still concern a file, here or in the bucket, and the version of the
 // last one there ever was.
 func (v *View) Erasures() (e fsm.Erasures, version uint64) {

@@ -28,6 +28,12 @@ func cloudCommand() *cli.Command {
 				Description: "While the bucket does not answer it waits, for ten minutes at most: skerry cloud status says why.",
 			},
 			{
+				Name: "reship", Usage: "give up the tables, and ship all that the site holds into an empty bucket", Action: asks(cloudReship),
+				Description: "For a bucket that is lost for good, or has more than a restored site. First start all gateways with an empty\n" +
+					"bucket or prefix as --cloud. What the site has dropped becomes gaps. The old tables are left as they are.",
+				Flags: []cli.Flag{yesFlag()},
+			},
+			{
 				Name:  "verify",
 				Usage: "read the tables and say what is wrong with them",
 				Description: "Without --cloud it reads the bucket of the node at --addr, which must be reachable from here,\n" +
@@ -54,6 +60,27 @@ func cloudStatus(ctx context.Context, c *call) (any, func(*table), error) {
 func cloudSync(ctx context.Context, c *call) (any, func(*table), error) {
 	raw, err := c.node.Sync(ctx)
 	return cloudRows(raw, err)
+}
+
+func cloudReship(ctx context.Context, c *call) (any, func(*table), error) {
+	var bucket struct {
+		URL string `json:"url"`
+	}
+	raw, err := c.node.Raw(ctx, "/v1/cloud")
+	if err == nil {
+		err = json.Unmarshal(raw, &bucket)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	what := "the site would never ship to its old tables again, nor erase in them. New ones at " + bucket.URL +
+		" would get only what the gateways still hold; after a restore that includes what was erased since the file was saved"
+	if err := confirm(c.Context, what); err != nil {
+		return nil, nil, err
+	}
+	return bucket, func(t *table) {
+		t.line("the site ships all that it holds to " + bucket.URL + ": skerry cloud status shows how far it is")
+	}, c.node.Reship(ctx)
 }
 
 // cloudRows are a bucket's status as a node wrote it.

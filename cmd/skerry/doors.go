@@ -164,6 +164,11 @@ func (b bucketDoor) Sync(ctx context.Context) (any, error) {
 	return b.syncer.Status(ctx)
 }
 
+func (b bucketDoor) Reship(ctx context.Context) (refused bool, err error) {
+	err = b.syncer.Reship(ctx)
+	return errors.Is(err, cloudsync.ErrNoReship), err
+}
+
 // decodePack reads a SenML pack as the devices' door does.
 func decodePack(contentType string, body []byte) ([]fsm.Record, error) {
 	format := senml.JSON

@@ -212,7 +212,7 @@ func (c *Client) try(ctx context.Context, d *door, r request, others bool) (*htt
 		req.Header.Set("Authorization", "Bearer "+c.token)
 	}
 	switch {
-	case r.path == syncPath || r.path == leavePath || r.path == snapshotPath || r.path == leadPath || strings.HasPrefix(r.path, membersPath+"/"):
+	case r.path == syncPath || r.path == reshipPath || r.path == leavePath || r.path == snapshotPath || r.path == leadPath || strings.HasPrefix(r.path, membersPath+"/"):
 		return c.slow.Do(req)
 	case others && r.safe():
 		return c.brief.Do(req)

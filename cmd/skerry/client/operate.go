@@ -21,6 +21,7 @@ const (
 	membersPath  = "/v1/members"
 	leadPath     = "/v1/lead"
 	syncPath     = "/v1/cloud/sync"
+	reshipPath   = "/v1/cloud/reship"
 	snapshotPath = "/v1/snapshot"
 )
 
@@ -95,6 +96,11 @@ func (c *Client) Snapshot(ctx context.Context, w io.Writer) (m archive.Summary, 
 func (c *Client) Sync(ctx context.Context) (raw json.RawMessage, err error) {
 	err = c.do(ctx, http.MethodPost, syncPath, nil, nil, &raw)
 	return raw, err
+}
+
+// Reship has the site ship all that it holds into the node's empty bucket. It does not wait for that.
+func (c *Client) Reship(ctx context.Context) error {
+	return c.do(ctx, http.MethodPost, reshipPath, nil, nil, nil)
 }
 
 // NewRecoveryKey has the site make a new recovery key.
