@@ -171,7 +171,7 @@ func TestARollingRestartWithAVersionThatAddsACommandAndAField(t *testing.T) {
 		a.Stop()
 		before := files(t, a)
 		a.Level = was
-		if err := a.Refused(); err == nil || !strings.Contains(err.Error(), "has format 2 and this skerry knows up to 1: upgrade this node") {
+		if err := a.Refused(); err == nil || !strings.Contains(err.Error(), "has format 3 and this skerry knows up to 2: upgrade this node") {
 			t.Errorf("the older version on the newer directory: %v, want it refused with what to do", err)
 		}
 		if after := files(t, a); !mapsEqual(before, after) {
@@ -189,6 +189,7 @@ func mapsEqual(a, b map[string]string) bool { return fmt.Sprint(a) == fmt.Sprint
 func TestTheLevelWaitsForANodeThatIsDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := clustertest.OpenAt(t, 3, fsm.NewestLevel, nil)
+		atLevel(s, fsm.NewestLevel)
 		down := s.Followers()[0]
 		down.Stop()
 		for _, m := range s.Up() {
@@ -196,8 +197,8 @@ func TestTheLevelWaitsForANodeThatIsDown(t *testing.T) {
 		}
 		<-time.After(time.Minute)
 		lead := s.Leader()
-		if st := lead.Status(); st.Level != 1 || !strings.Contains(st.LevelWaits, "bring back or remove "+down.Name) {
-			t.Errorf("level %d, which waits for %q; want 1 and the advice to bring back %s", st.Level, st.LevelWaits, down.Name)
+		if st := lead.Status(); st.Level != 2 || !strings.Contains(st.LevelWaits, "bring back or remove "+down.Name) {
+			t.Errorf("level %d, which waits for %q; want 2 and the advice to bring back %s", st.Level, st.LevelWaits, down.Name)
 		}
 		down.Level = fsm.TrialLevel
 		down.Start()
@@ -216,10 +217,10 @@ func TestANodeOfALowerLevelIsNotAdded(t *testing.T) {
 				t.Errorf("n4 is a %s, want it still joining", m.Role)
 			}
 		}
-		if said := old.Said(); !strings.Contains(said, "the site is at level 2") || !strings.Contains(said, "upgrade this node") {
+		if said := old.Said(); !strings.Contains(said, "the site is at level 3") || !strings.Contains(said, "upgrade this node") {
 			t.Errorf("n4 says %q, want what to do", said)
 		}
-		if said := s.Leader().Said(); !strings.Contains(said, "n4 is not added: it knows level 1 and the site is at 2: upgrade it") {
+		if said := s.Leader().Said(); !strings.Contains(said, "n4 is not added: it knows level 2 and the site is at 3: upgrade it") {
 			t.Errorf("the leader says %q, want what to do", said)
 		}
 		old.Stop()
@@ -236,16 +237,17 @@ func TestANodeOfALowerLevelIsNotAdded(t *testing.T) {
 func TestADirectoryIsMarkedBeforeAnythingOfANewLevelIsInIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := clustertest.OpenAt(t, 3, fsm.NewestLevel, nil)
+		atLevel(s, fsm.NewestLevel)
 		for _, m := range s.Nodes {
-			if got := format(t, m); got != `"format":1` {
-				t.Errorf("%s begins with %s, want 1", m.Name, got)
+			if got := format(t, m); got != `"format":2` {
+				t.Errorf("%s begins with %s, want 2", m.Name, got)
 			}
 		}
 		for _, m := range s.Nodes {
 			m.OnStore(func(entry []byte) {
 				if fsm.EntryLevel(entry) > fsm.NewestLevel {
-					if got := format(t, m); got != `"format":2` {
-						t.Errorf("%s stores an entry of level 2 in a directory with %s", m.Name, got)
+					if got := format(t, m); got != `"format":3` {
+						t.Errorf("%s stores an entry of level 3 in a directory with %s", m.Name, got)
 					}
 				}
 			})
@@ -267,9 +269,9 @@ func TestADirectoryIsMarkedBeforeAnythingOfANewLevelIsInIt(t *testing.T) {
 			s.Leader().MustPropose(clustertest.Reading(t, "d", "r", 1, 1))
 		}
 		late := s.AddAt("n4", fsm.TrialLevel)
-		s.Wait("level at n4", func() bool { return late.Status().Level == 2 })
-		if got := format(t, late); got != `"format":2` {
-			t.Errorf("n4 was sent a snapshot of level 2 and has %s", got)
+		s.Wait("level at n4", func() bool { return late.Status().Level == 3 })
+		if got := format(t, late); got != `"format":3` {
+			t.Errorf("n4 was sent a snapshot of level 3 and has %s", got)
 		}
 	})
 }

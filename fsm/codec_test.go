@@ -165,7 +165,7 @@ func TestRestore_RefusesEveryCutAndEveryFlip(t *testing.T) {
 	if _, err := fsm.Restore(bytes.NewReader(append(b, 0))); !errors.Is(err, fsm.ErrCorrupt) {
 		t.Errorf("with a byte more: got %v, want %v", err, fsm.ErrCorrupt)
 	}
-	b[8]++
+	b[8] = byte(fsm.NewestLevel + 1)
 	if _, err := fsm.Restore(bytes.NewReader(b)); !errors.Is(err, fsm.ErrNewer) {
 		t.Errorf("of a newer version: got %v, want %v", err, fsm.ErrNewer)
 	}

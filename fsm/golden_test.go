@@ -62,7 +62,7 @@ func goldenCommands() map[string]fsm.Command {
 		"renewregistration": fsm.RenewRegistrationCommand{ID: "4521", Base: ptr("coap://[2001:db8::2]"), Attributes: ptr([]string{}), Lifetime: ptr(int64(60)), Links: ptr("")},
 		"unregister":        fsm.UnregisterCommand{ID: "4521"},
 		"lease":             fsm.LeaseCommand{Name: "address", Holder: "n1", Duration: 2 * second},
-		"raiselevel":        fsm.RaiseLevel{Term: 3, Level: fsm.NewestLevel},
+		"raiselevel":        fsm.RaiseLevel{Term: 3, Level: fsm.FirstLevel},
 		"setretention": fsm.SetRetentionCommand{Version: 4, Retention: fsm.Retention{
 			Readings: fsm.Keep{Age: 30 * dayMicros, Bytes: 8 << 30}, Frames: fsm.Keep{Age: dayMicros, Bytes: 1 << 30}, Unshipped: true,
 		}},

@@ -14,7 +14,8 @@ type Level uint32
 
 const (
 	FirstLevel  Level = 1
-	NewestLevel Level = 1 // that this program knows
+	ReshipLevel Level = 2           // editions of the tables
+	NewestLevel       = ReshipLevel // that this program knows
 	// TrialLevel is in no release. A build with the tag trial, and a test whose
 	// nodes know this level, act as the version after this one: with a command and
 	// a field of its own.
@@ -22,7 +23,7 @@ const (
 )
 
 // firstOps are, by level, the first opcode that came with it.
-var firstOps = [...]Op{FirstLevel: OpReadings, TrialLevel: OpTrial}
+var firstOps = [...]Op{FirstLevel: OpReadings, ReshipLevel: OpReship, TrialLevel: OpTrial}
 
 // LevelOf is the level from which on a site may use op.
 func LevelOf(op Op) Level {

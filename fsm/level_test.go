@@ -99,7 +99,7 @@ func TestLevel_AProgramStopsAtACommandItDoesNotKnow(t *testing.T) {
 
 func TestLevel_EveryOpcodeHasOne(t *testing.T) {
 	for op, want := range map[fsm.Op]fsm.Level{
-		0: 1, fsm.OpReadings: 1, fsm.OpSeen: 1, fsm.OpRaiseLevel: 1, 41: 1, 254: 1, fsm.OpTrial: fsm.TrialLevel,
+		0: 1, fsm.OpReadings: 1, fsm.OpSeen: 1, fsm.OpRaiseLevel: 1, fsm.OpDemote: 1, fsm.OpReship: 2, 254: fsm.NewestLevel, fsm.OpTrial: fsm.TrialLevel,
 	} {
 		if got := fsm.LevelOf(op); got != want {
 			t.Errorf("opcode %d is of level %d, want %d", op, got, want)

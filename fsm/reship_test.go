@@ -38,4 +38,5 @@ func TestReship_MakesGapsOfWhatWasDroppedAndKeepsTheRestUntilItIsShippedAgain(t 
 	if got := r.b.Gaps(); !equal(got, want) || r.b.Lost(fsm.Readings) != 20 {
 		t.Errorf("gaps %+v with %d readings, want %+v", got, r.b.Lost(fsm.Readings), want)
 	}
+	golden(t, "reshipped", snapshot(t, r.b)[:512]) // the single values
 }

@@ -75,7 +75,7 @@ type snapshotValues struct {
 
 	KeySecrets *KeySecrets `cbor:"24,keyasint,omitempty"` // nil while there is that of Genesis alone
 
-	Edition Edition `cbor:"25,keyasint,omitempty"`
+	Edition Edition `cbor:"25,keyasint,omitempty"` // of ReshipLevel
 
 	Trial string `cbor:"255,keyasint,omitempty"` // of TrialLevel
 }
