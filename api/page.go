@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -40,6 +41,9 @@ func (d *door) getPage(w http.ResponseWriter, r *http.Request) error {
 			return err
 		}
 		page.More = latest.Next != ""
+		if page.Find == "" && !slices.ContainsFunc(latest.Readings, func(x fsm.Reading) bool { return x.Value.Kind == fsm.Data }) { // bytes can be long
+			page.Latest = map[string]any{"readings": rowsOf(latest.Readings), "next": latest.Next, "seq": site.LastSeq}
+		}
 		for i := range latest.Readings {
 			values := valuesOf(&latest.Readings[i].Value)
 			page.Readings = append(page.Readings, console.ReadingOf(&latest.Readings[i], values.Printed()))

@@ -11,9 +11,11 @@ import (
 	"fmt"
 	"html/template"
 	"io"
-	"io/fs"
 	"path"
+	"regexp"
+	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"skerry/cluster/health"
@@ -22,7 +24,7 @@ import (
 )
 
 // Rows is how many readings the gateway writes into the page.
-const Rows = 50
+const Rows = 20
 
 // maxValue is how many bytes of a value it writes.
 const maxValue = 256
@@ -38,6 +40,7 @@ type Page struct {
 	More       bool // there are more than these
 
 	Overview  any      // the answer of GET /v1/site, for encoding/json
+	Latest    any      // that of GET /v1/latest for Rows, and the seq that it is of; nil for none
 	Secured   bool     // who reads it is logged in
 	Role      fsm.Role // what he may do
 	CoAPSPort int      // where the node takes devices with keys, 0 for nowhere
@@ -53,7 +56,7 @@ func (p *Page) Given() any {
 	}
 	return map[string]any{
 		"site": p.Overview, "now": float64(p.Now.UnixMilli()) / 1000, "secured": p.Secured, "role": p.Role.String(), "coaps": p.CoAPSPort,
-		"texts": p.Texts, "languages": others,
+		"latest": p.Latest, "texts": p.Texts, "languages": others,
 	}
 }
 
@@ -85,19 +88,21 @@ var templates = template.Must(template.New("").Funcs(template.FuncMap{
 	"gb":      func(bytes int64) string { return fmt.Sprintf("%.1f GB", float64(bytes)/1e9) },
 }).ParseFS(files, "*.html"))
 
-// scripts are the files that the page is made of in a browser: it loads them all at once.
-func scripts() (names []string, err error) {
-	for _, pattern := range []string{"web/*.js", "npm/*.mjs"} {
-		found, err := fs.Glob(files, pattern)
-		if err != nil {
-			return nil, err
-		}
-		for _, name := range found {
-			names = append(names, path.Base(name))
+// scripts are the modules that the first view imports, directly or not: a browser loads them all at
+// once.
+var scripts = sync.OnceValue(func() []string {
+	imports := regexp.MustCompile(`(?m)^import .* from '\./(.+)'$`)
+	names := []string{"preact.mjs", "hooks.mjs", "htm.mjs", "page.js"}
+	for i := 0; i < len(names); i++ {
+		f, _ := Open(names[i])
+		for _, m := range imports.FindAllSubmatch(f.Content, -1) {
+			if !slices.Contains(names, string(m[1])) {
+				names = append(names, string(m[1]))
+			}
 		}
 	}
-	return names, nil
-}
+	return names
+})
 
 // Policy is the Content-Security-Policy of the page: nothing comes from elsewhere, and nothing
 // that a device sends is run.

@@ -32,7 +32,8 @@ export function Chart({ names, readings }) {
   const pause = Math.max(refresh, stepOf(chosen))
   // Now and then all is asked for again: a device may have sent what it had buffered.
   const [data, refusal] = useLoaded([names, chosen, end || every(20 * pause)], end || every(pause), async (known) => {
-    const series = await seriesOf(names, readings)
+    // A zoom does not wait for the latest readings.
+    const series = await seriesOf(names, known || !end ? readings : [...readings, ...(data?.lines.map((line) => line.reading) ?? [])])
     return { ...await (chosen || end ? load(series, chosen || spans[0], end, known) : loadFitting(series, known)), names }
   })
   const span = chosen || (data?.span ?? spans[0])

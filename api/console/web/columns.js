@@ -1,7 +1,8 @@
 // The way of readings: from the devices to the gateways to the cloud.
-import { Attention, useAttention } from './devices.js'
+import { read } from './gateway.js'
 import { html } from './html.js'
-import { leader, site } from './site.js'
+import { link } from './place.js'
+import { every, leader, site, useLoaded } from './site.js'
 import { durationText, numberText, say } from './words.js'
 
 const mostLooks = 2 // devices that are named
@@ -56,4 +57,20 @@ function Cloud() {
     <p class="figure">${!ships ? say('nothing now') : late ? say('{0} behind', durationText(behind)) : say('every reading')}</p>
     <p>${backlog > 0 ? say('{0} still to go, the oldest {1} old', numberText(backlog), durationText(behind)) : say('nothing waits')}</p>
     ${ships && backlog > 0 && html`<p>${due >= 1 ? say('next delivery in {0}', durationText(due)) : say('a delivery is under way')}</p>`}`
+}
+
+export function useAttention(limit) {
+  const young = performance.now() < 20_000 // the site may just have begun
+  return useLoaded(limit, [young, every(young ? 4 : 60)], () => read('/v1/attention', { limit }))[0]
+}
+
+export function Attention({ attention, count }) {
+  const text = (code, time) => ({
+    silent: say('silent for {0}', time), 'clock-ahead': say('clock {0} ahead', time), 'clock-behind': say('clock {0} behind', time),
+  })[code]
+  return html`
+    <p class="attention">
+      ${attention.map(({ device, code, seconds }) => html`<a class="look" href=${link({ device })}><bdi>${device}</bdi>: ${text(code, durationText(seconds))}</a>`)}
+      ${count > attention.length && html`<a href="#view=devices">${say('and {0} more', numberText(count - attention.length))}</a>`}
+    </p>`
 }

@@ -1,11 +1,12 @@
 // The list of devices, and those that need a look.
+import { Attention, useAttention } from './columns.js'
 import { read, secondsOf } from './gateway.js'
 import { DeviceLink, Find, html, Problem } from './html.js'
 import { AddDevice } from './keys.js'
-import { link, place } from './place.js'
+import { place } from './place.js'
 import { mostRows } from './readings.js'
 import { every, site, useLoaded } from './site.js'
-import { ageText, durationText, numberText, say } from './words.js'
+import { ageText, say } from './words.js'
 
 export function Devices() {
   const { find } = place()
@@ -32,20 +33,4 @@ export function Devices() {
       ${list?.next && html`<p>${say('There are more: type a part of a name.')}</p>`}
       ${list?.devices.length === 0 && html`<p>${say('None.')}</p>`}
     </section>`
-}
-
-export function useAttention(limit) {
-  const young = performance.now() < 20_000 // the site may just have begun
-  return useLoaded(limit, [young, every(young ? 4 : 60)], () => read('/v1/attention', { limit }))[0]
-}
-
-export function Attention({ attention, count }) {
-  const text = (code, time) => ({
-    silent: say('silent for {0}', time), 'clock-ahead': say('clock {0} ahead', time), 'clock-behind': say('clock {0} behind', time),
-  })[code]
-  return html`
-    <p class="attention">
-      ${attention.map(({ device, code, seconds }) => html`<a class="look" href=${link({ device })}><bdi>${device}</bdi>: ${text(code, durationText(seconds))}</a>`)}
-      ${count > attention.length && html`<a href="#view=devices">${say('and {0} more', numberText(count - attention.length))}</a>`}
-    </p>`
 }

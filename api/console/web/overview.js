@@ -2,20 +2,21 @@
 import { useState } from 'preact/hooks'
 import { Chart, useShown } from './chart.js'
 import { Columns } from './columns.js'
-import { nameOf, read } from './gateway.js'
+import { given, nameOf, read } from './gateway.js'
 import { Find, html, Problem } from './html.js'
 import { Cameras } from './pictures.js'
 import { place } from './place.js'
 import { fewRows, mostRows, Readings } from './readings.js'
+import { Results } from './results.js'
 import { every, site, useLoaded } from './site.js'
-import { Results } from './tasks.js'
 import { say } from './words.js'
 
 export function Overview() {
   const { find } = place()
   const [limit, setLimit] = useState(fewRows)
   // Now and then all is asked for again: readings may have been erased.
-  const [latest, refusal] = useLoaded([find, limit, every(60)], site.last_seq, (known) => loadLatest(find, limit, known))
+  const [latest, refusal] = useLoaded([find, limit, every(60)], site.last_seq, (known) => loadLatest(find, limit, known), !find && given.latest)
+  given.latest = null // it is of the moment at which the page came
   const readings = latest?.readings ?? []
   const shown = useShown(readings)
   return html`

@@ -1,29 +1,17 @@
 // The page: how the site is, and below that one view of it.
 import { render } from 'preact'
-import { Dialog } from './action.js'
-import { Device } from './device.js'
-import { Devices } from './devices.js'
-import { Events } from './events.js'
-import { given, secondsOf } from './gateway.js'
+import { given, secondsOf, send } from './gateway.js'
 import { html } from './html.js'
 import { Overview } from './overview.js'
 import { link, place } from './place.js'
-import { Settings } from './settings.js'
-import { leader, site, watch } from './site.js'
-import { Tasks } from './tasks.js'
+import { leader, site, useLoaded, watch } from './site.js'
 import { momentText, say } from './words.js'
 
-const views = [
-  ['', say('Overview'), Overview],
-  ['devices', say('Devices'), Devices],
-  ['tasks', say('Tasks'), Tasks],
-  ['events', say('Events'), Events],
-  ['settings', say('Settings'), Settings],
-]
+const views = [['', say('Overview')], ['devices', say('Devices')], ['tasks', say('Tasks')], ['events', say('Events')], ['settings', say('Settings')]]
 
 function Page() {
   const { view, device } = place()
-  const [current, , View] = device ? ['devices', '', Device] : views.find(([name]) => name === view) ?? views[0]
+  const [current] = device ? ['devices'] : views.find(([name]) => name === view) ?? views[0]
   document.title = site.lost ? say('{0} does not answer', site.node) : site.verdict.headline
   return html`
     <header>
@@ -37,9 +25,15 @@ function Page() {
       <section class="verdict ${site.lost ? 'lost' : site.verdict.level}" role="status">
         ${site.lost ? html`<${Lost} />` : html`<${Verdict} ...${site.verdict} />`}
       </section>
-      <${View} key=${device} device=${device} />
-    </main>
-    <${Dialog} />`
+      <${current ? OtherView : Overview} view=${current} device=${device} />
+    </main>`
+}
+
+function OtherView(props) {
+  // A browser remembers that an import has failed, until the page is loaded again.
+  const reload = () => send('GET', '/healthz').then(() => location.reload())
+  const [module] = useLoaded(null, null, () => import('./views.js').catch(reload))
+  return module && html`<${module.View} ...${props} />`
 }
 
 function Verdict({ headline, detail, do: what, reasons: [worst, ...others] }) {

@@ -6,7 +6,7 @@ import { every, useLoaded } from './site.js'
 import { isDrawable, loadPoints } from './windows.js'
 import { ageText, say, valueText } from './words.js'
 
-export const fewRows = 20 // at first, and in one request for their lines
+export const fewRows = 20 // at first, as console.Rows, and in one request for their lines
 export const mostRows = 200
 const hour = 3600
 const step = 90 // seconds for a point of a line

@@ -37,7 +37,7 @@ function Member(gateway) {
         ${(vote || role !== 'non-voter') && order(vote ? say('Let it vote') : say('Take its vote'), vote ? 'members promote' : 'members demote', () => send('POST', path`/v1/members/${name}/vote`, { vote }),
           !vote && rest < 3 && say('The site could then not bear the loss of a gateway.'))}
         ${order(say('Remove'), 'members remove', () => send('DELETE', path`/v1/members/${name}`),
-          say('It leaves the site for good.') + (rest < 3 ? ' ' + say('The site could then not bear the loss of a gateway.') : ''))}
+          say('It leaves the site for good. If it was stolen, run the command with --stolen instead.') + (rest < 3 ? ' ' + say('The site could then not bear the loss of a gateway.') : ''))}
       </span>`}
     </li>`
 }

@@ -50,11 +50,12 @@ export function leader() {
 // useLoaded returns [what load gave last, why the gateway refused since]. It calls load() when
 // subject changes, and load(what it gave) when version does; both are compared as JSON. One call
 // runs at a time, so a slow gateway gets no more to do. One that fails is repeated with the pulse.
-export function useLoaded(subject, version, load) {
+// Where first is given it stands for the first call.
+export function useLoaded(subject, version, load, first) {
   const [, draw] = useState()
-  const state = useRef({}).current
   subject = JSON.stringify([subject, site.changes])
   version = JSON.stringify(version)
+  const state = useRef(first ? { subject, version, value: first } : {}).current
   useLayoutEffect(() => {
     const known = state.subject === subject
     const attempt = subject + site.at
