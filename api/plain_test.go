@@ -17,7 +17,11 @@ func TestABrowserThatComesWithoutTLSIsSentToHTTPS(t *testing.T) {
 	}
 	ended := make(chan error, 1)
 	go func() { ended <- door.Run(t.Context()) }()
-	t.Cleanup(func() { <-ended })
+	t.Cleanup(func() {
+		if err := <-ended; err != nil {
+			t.Error(err)
+		}
+	})
 	for _, tt := range []struct {
 		path, to string
 		status   int
