@@ -2,6 +2,7 @@ package api
 
 import (
 	"bytes"
+	"errors"
 	"net/http"
 	"strings"
 	"sync"
@@ -99,12 +100,17 @@ func (d *door) record(r *http.Request, change string) error {
 	return d.note(r, who.name+" "+change)
 }
 
-// note stores a text as a reading of the site's own.
+// note stores a text as a reading of the site's own. Full disks take no readings, and must not keep
+// anybody from making room or revoking a key: then the node's log has the text.
 func (d *door) note(r *http.Request, text string) error {
 	text = strings.ToValidUTF8(text[:min(len(text), fsm.MaxText)], "")
 	_, err := d.propose(r.Context(), &fsm.Batch{Items: []fsm.Item{{
 		Key: randomKey(), Records: []fsm.Record{{Device: fsm.SiteDevice, Resource: changes, Relative: true, Value: fsm.TextValue(text)}},
 	}}})
+	if errors.Is(err, cluster.ErrDiskFull) {
+		d.Logger.Warn("a change is recorded here alone, as the disks are full", "change", text)
+		return nil
+	}
 	return err
 }
 

@@ -1,13 +1,11 @@
 package api
 
 import (
-	"errors"
 	"net/http"
 	"regexp"
 	"strconv"
 	"strings"
 
-	"skerry/cluster"
 	"skerry/fsm"
 )
 
@@ -20,8 +18,6 @@ type right struct {
 	// leaderless is for what is done where nobody leads, so that it cannot be recorded: the
 	// node's log names it.
 	leaderless bool
-	// frees is for the way out of full disks, which take no record: then the node's log names it.
-	frees bool
 }
 
 // rights are those of all routes of a secured site. What is not here only an admin may do.
@@ -79,7 +75,7 @@ var rights = map[string]right{
 	"PUT /v1/retention":                {role: fsm.Admin, change: "changes what the site keeps"}, // an age of a second erases all
 	"DELETE /v1/devices/{device}/data": {role: fsm.Admin, change: "erases what device {device} has sent"},
 	"DELETE /v1/data":                  {role: fsm.Admin, change: "erases what devices {device} have sent"},
-	"POST /v1/cloud/reship":            {role: fsm.Admin, change: "has the site ship into new tables", frees: true},
+	"POST /v1/cloud/reship":            {role: fsm.Admin, change: "has the site ship into new tables"},
 	"GET /v1/snapshot":                 {role: fsm.Admin}, // it holds all secrets
 	"GET " + tokensPath:                {role: fsm.Admin},
 	"POST " + tokensPath:               {role: fsm.Admin},
@@ -123,9 +119,7 @@ func (d *door) admit(route string, r *http.Request) error {
 	}
 	change := d.changeText(need.change, r)
 	if !need.leaderless {
-		if err := d.record(r, change); !need.frees || !errors.Is(err, cluster.ErrDiskFull) {
-			return err
-		}
+		return d.record(r, change)
 	}
 	d.Logger.Info("a change was ordered", "by", who.name, "change", change)
 	return nil

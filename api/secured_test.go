@@ -244,7 +244,10 @@ func TestAConnectionCarriesOneRequestAtATime(t *testing.T) {
 // full is a site whose disks take no readings.
 type full struct{ api.Site }
 
-func (full) Propose(context.Context, fsm.Command) (fsm.Result, error) {
+func (f full) Propose(ctx context.Context, cmd fsm.Command) (fsm.Result, error) {
+	if cmd.Op() != fsm.OpReadings {
+		return f.Site.Propose(ctx, cmd)
+	}
 	return fsm.Result{}, cluster.ErrDiskFull
 }
 
@@ -256,6 +259,14 @@ func TestAnAdminCanOrderAReshipWhileTheDisksAreFull(t *testing.T) {
 			t.Errorf("as %s: %d %s, want %d", role, got.StatusCode, got.body, want)
 		}
 	}
+}
+
+func TestFullDisksDoNotKeepAnAdminFromMakingRoom(t *testing.T) {
+	s := openSecuredWith(t, func(c *api.Config) { c.Secured, c.Site = true, full{c.Site} })
+	admin := s.token(fsm.AddTokenCommand{Role: fsm.Admin, Name: "anna"})
+	s.as(admin, "PUT", "/v1/retention", `{"readings":{"age":86400},"unshipped":"drop"}`).want(t, http.StatusOK, nil)
+	s.as(admin, "PUT", "/v1/devices/pump", "{}").want(t, http.StatusCreated, nil)
+	s.as(admin, "POST", "/v1/tokens", `{"role":"gateway"}`).want(t, http.StatusCreated, nil)
 }
 
 func TestATokenLives(t *testing.T) {
