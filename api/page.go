@@ -2,6 +2,8 @@ package api
 
 import (
 	"context"
+	"crypto/rand"
+	"crypto/sha256"
 	"net/http"
 	"slices"
 	"strings"
@@ -100,8 +102,8 @@ const (
 	sessionCookie = "__Host-skerry"
 	// sessionLasts is as long as browsers allow: an admin ends it before with skerry token rm.
 	sessionLasts = 400 * 24 * time.Hour
-	// ownMark follows a token in the cookie that was made for this browser alone. Who forges it can
-	// remove a token that he knows, and no other.
+	// ownMark follows a token in the cookie that was made for this browser alone. The token's seed
+	// follows the mark.
 	ownMark = ".own"
 	// logoutTimeout is how long somebody who logs out waits for a site without a leader.
 	logoutTimeout = 3 * time.Second
@@ -113,7 +115,16 @@ func sessionOf(r *http.Request) (token string, given bool) {
 	if err != nil || c.Value == "" {
 		return "", false
 	}
-	return strings.TrimSuffix(c.Value, ownMark), true
+	token, _, _ = strings.Cut(c.Value, ownMark)
+	return token, true
+}
+
+// browserToken is the token that is made of a random seed. Nobody can find a seed for another token,
+// so who shares one with others cannot remove it by logging out.
+func browserToken(site pki.Fingerprint, seed string) pki.Token {
+	token, sum := pki.Token{Site: site}, sha256.Sum256([]byte(seed))
+	copy(token.Secret[:], sum[:])
+	return token
 }
 
 // setSession sets a cookie that comes with a link from elsewhere too, as from another gateway or
@@ -137,12 +148,13 @@ func (d *door) postSession(w http.ResponseWriter, r *http.Request) error {
 	}
 	session := given.String()
 	if !d.allows(given) {
-		own := pki.NewToken(given.Site)
+		seed := rand.Text()
+		own := browserToken(given.Site, seed)
 		cmd := fsm.UseTokenCommand{Hash: fsm.HashToken(given.Secret[:]), Name: strings.TrimSpace(r.PostFormValue("name")), Lasting: fsm.HashToken(own.Secret[:])}
 		if _, err := d.useToken(r, given, cmd); err != nil {
 			return d.askToLogIn(w, r, err)
 		}
-		session = own.String() + ownMark
+		session = own.String() + ownMark + seed
 	}
 	setSession(w, session, sessionLasts)
 	http.Redirect(w, r, strings.TrimSuffix("/?"+r.URL.Query().Encode(), "?"), http.StatusSeeOther)
@@ -174,7 +186,7 @@ func (d *door) ownToken(r *http.Request) (id string, ok bool) {
 	if err != nil {
 		return "", false
 	}
-	text, own := strings.CutSuffix(c.Value, ownMark)
+	text, seed, _ := strings.Cut(c.Value, ownMark)
 	token, err := pki.ParseToken(text)
-	return fsm.HashToken(token.Secret[:]).ID(), own && err == nil && d.allows(token)
+	return fsm.HashToken(token.Secret[:]).ID(), err == nil && token == browserToken(token.Site, seed) && d.allows(token)
 }

@@ -424,3 +424,24 @@ func TestWhoOpensTheNodesSocketIsAnAdmin(t *testing.T) {
 		t.Errorf("the changes are %s, want %s", got.body, want)
 	}
 }
+
+func TestALoginCannotTakeTheIDOfAnotherToken(t *testing.T) {
+	s := openSecured(t)
+	admin := fsm.HashToken([]byte("of an admin"))
+	s.node.MustPropose(fsm.AddTokenCommand{Hash: admin, Role: fsm.Admin, Name: "ben"})
+	typed := s.token(fsm.AddTokenCommand{Role: fsm.Viewer, Uses: 1, Lasts: minute})
+	login := func(id string) reply {
+		return s.as(typed, "POST", "/v1/login", `{"name":"anna","hash":"`+id+strings.Repeat("0", 56)+`"}`)
+	}
+	login(admin.ID()).problem(t, http.StatusConflict, "exists", "new secret")
+	login("aaaaaaaa").want(t, http.StatusOK, nil)
+}
+
+func TestAViewerCannotRemoveASharedTokenByLoggingOut(t *testing.T) {
+	s := openSecured(t)
+	shared := s.token(fsm.AddTokenCommand{Role: fsm.Viewer, Name: "all screens"})
+	for _, mark := range []string{".own", ".ownAAAA"} {
+		s.with("POST", "/logout", http.Header{"Cookie": {"__Host-skerry=" + shared + mark}}, "")
+		s.as(shared, "GET", "/v1/status", "").want(t, http.StatusOK, nil)
+	}
+}

@@ -198,6 +198,10 @@ func (d *door) useToken(r *http.Request, given pki.Token, cmd fsm.UseTokenComman
 	if _, counts := d.Site.Allows(cmd.Lasting); !counts && slices.Contains(typed.For, cmd.Lasting.ID()) {
 		return own, problemf(http.StatusConflict, "exists", "this token was changed for token %s before, which is removed or has another secret: log in with a new secret", cmd.Lasting.ID())
 	}
+	// Tokens are removed by ID: with that of another one, this one would take it along.
+	if slices.ContainsFunc(d.Site.Tokens(), func(t fsm.Token) bool { return t.Hash != cmd.Lasting && t.Hash.ID() == cmd.Lasting.ID() }) {
+		return own, problemf(http.StatusConflict, "exists", "another token has the ID %s: log in with a new secret", cmd.Lasting.ID())
+	}
 	if typed.Refuses(view.LogTime()) == fsm.Stored { // else nothing comes of it
 		text := fmt.Sprintf("%s logs in by token %s with role %s", plainOrQuoted(cmp.Or(typed.Name, cmd.Name)), typed.Hash.ID(), typed.Role)
 		if err := d.note(r, text); err != nil {
