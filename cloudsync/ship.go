@@ -66,6 +66,9 @@ func (x *session) open(ctx context.Context, view View, stream fsm.Stream) error 
 		return err
 	}
 	t, err := openTable(ctx, x.s.bucket, stream, x.me, synced, version)
+	if err == nil {
+		x.s.opened(stream)
+	}
 	if errors.Is(err, ErrForeign) { // skerry's own rows count all the same
 		if err := x.mark(ctx, t); err != nil {
 			return err

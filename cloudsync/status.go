@@ -83,6 +83,9 @@ type tableProgress struct {
 	removed   uint64 // files
 	care      error  // of the last look after the table
 
+	tried bool // to open it, in this term
+	lost  bool // from an error that says so until it is opened again
+
 	bytes float64       // of the files shipped last
 	took  time.Duration // for these
 }
@@ -139,6 +142,9 @@ func (s *Syncer) failed(state State, err error) {
 	defer s.mu.Unlock()
 	s.progress.state = state
 	s.note(&s.progress.trouble, state, err)
+	for i := range s.progress.tables {
+		s.progress.tables[i].doubt(err)
+	}
 }
 
 // tableFailed notes an error of one table, tableFine that it took what it was given.
@@ -146,6 +152,7 @@ func (s *Syncer) tableFailed(stream fsm.Stream, state State, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.note(&s.progress.tables[stream].trouble, state, err)
+	s.progress.tables[stream].doubt(err)
 }
 
 func (s *Syncer) tableFine(stream fsm.Stream) {

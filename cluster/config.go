@@ -55,6 +55,9 @@ type Config struct {
 
 	// Parts says how what runs beside the node does; nil for nothing.
 	Parts func() health.Parts
+	// BucketInDoubt tells a leader that the bucket may lack rows of a stream that were shipped.
+	// They are then kept like those that were not. nil never doubts.
+	BucketInDoubt func(fsm.Stream) bool
 	// History follows the verdicts that the node makes; nil for one of its own.
 	History *health.History
 

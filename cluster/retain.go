@@ -41,6 +41,9 @@ func (l *leadership) retain(ctx context.Context, k *survey.Keeping, from fsm.Seq
 	if from <= k.From {
 		return nil
 	}
+	if doubt := l.cfg.BucketInDoubt; !k.Lost && doubt != nil && doubt(k.Stream) {
+		return nil // the site may hold the last copy
+	}
 	cmd := fsm.RetainCommand{Stream: k.Stream, From: from}
 	if k.Lost {
 		cmd.Reason = why

@@ -108,6 +108,24 @@ func TestReadingsOfAgeGoOnceTheBucketHasThem(t *testing.T) {
 	})
 }
 
+func TestShippedReadingsStayWhileTheBucketIsInDoubt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var found atomic.Bool
+		s := clustertest.Open(t, 3, nil, func(c *cluster.Config) {
+			c.BucketInDoubt = func(fsm.Stream) bool { return !found.Load() }
+		})
+		next := shelves(t, s, newLedger(t, s), 1)
+		marked(t, s, next-1)
+		keep(s, fsm.Retention{Readings: fsm.Keep{Age: int64(time.Second / time.Microsecond)}})
+		<-time.After(10 * time.Second)
+		if got := s.Leader().Status().RetainedFrom; got != 1 {
+			t.Errorf("retained from %d, want 1", got)
+		}
+		found.Store(true)
+		retainedFrom(s, next)
+	})
+}
+
 func TestALatestValueStaysWhenItsReadingIsDropped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := clustertest.Open(t, 3, nil)

@@ -49,7 +49,11 @@ func (c *client) fault(answer *http.Response, signed time.Time) error {
 		return ErrNotFound
 	}
 	if advice := c.advice(answer.StatusCode, r); advice != "" {
-		return fmt.Errorf("%w (%s): %s", ErrRefused, said, advice)
+		refused := ErrRefused
+		if r.Code == "NoSuchBucket" {
+			refused = ErrNoBucket
+		}
+		return fmt.Errorf("%w (%s): %s", refused, said, advice)
 	}
 	return fmt.Errorf("the store answers %s", said)
 }

@@ -28,6 +28,8 @@ var (
 	// ErrRefused: the store does not do what is asked of it until somebody mends
 	// its settings or ours. The error says what.
 	ErrRefused = errors.New("the store refuses")
+	// ErrNoBucket is the ErrRefused of a store that has no such bucket.
+	ErrNoBucket = fmt.Errorf("%w", ErrRefused)
 )
 
 // MaxName bounds the bytes of an object's name.

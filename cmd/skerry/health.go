@@ -46,6 +46,8 @@ func bucketHealth(s *cloudsync.Status, ages cloudsync.Ages) *health.Bucket {
 	return b
 }
 
+func (p *parts) bucketInDoubt(s fsm.Stream) bool { return p.bucket != nil && p.bucket.InDoubt(s) }
+
 // leadersBucket is what keeps the leader from shipping.
 func (p *parts) leadersBucket(ctx context.Context) (why string, stopped bool) {
 	r, err := p.node.LeaderHealth(ctx)

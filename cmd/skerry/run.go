@@ -123,7 +123,7 @@ func (p *parts) open(s settings) (err error) {
 		Found: s.found, Secured: !s.dev, Join: s.join,
 		Profile: s.profile, LogStore: logstore.Kind(s.logStore), Linger: s.linger, SnapshotBytes: s.snapAfter, Reserve: s.reserve,
 		FetchRate: s.fetchRate, ScrubRate: s.scrubRate, NoReplaceWait: s.dev,
-		Parts: p.health, History: p.history, Version: version, Logger: p.log,
+		Parts: p.health, BucketInDoubt: p.bucketInDoubt, History: p.history, Version: version, Logger: p.log,
 	}
 	nextVersion(&c)
 	if p.node, err = cluster.Open(c); err != nil {
