@@ -16,8 +16,8 @@ import (
 	"skerry/fsm"
 )
 
-// getCurves answers GET /v1/windows with the windows, or the changes, of many series, in columns.
-func (d *door) getCurves(w http.ResponseWriter, r *http.Request) error {
+// getWindows answers GET /v1/windows with the windows, or the changes, of many series, in columns.
+func (d *door) getWindows(w http.ResponseWriter, r *http.Request) error {
 	q := parseQuery(r, "series", "device", "resource", "from", "to", "step", "agg", "tz", "by", "changes", "limit", "cursor", "consistency")
 	ask, consistency := q.curves(), q.consistency()
 	pick := cluster.LatestQuery{Series: q.series(), Filter: q.filter(), Limit: min(q.limit(), maxSeries), Cursor: q.values.Get("cursor")}

@@ -110,7 +110,7 @@ func (d *door) routes() map[string]methods {
 		"/v1/readings/{device}/{resource}": {"GET": d.getSeries},
 		"/v1/watch":                        {"GET": d.getWatch},
 		"/v1/latest":                       {"GET": d.getLatest},
-		"/v1/windows":                      {"GET": d.getCurves},
+		"/v1/windows":                      {"GET": d.getWindows},
 		"/v1/attention":                    {"GET": d.getAttention},
 		"/v1/cameras":                      {"GET": d.getCameras},
 		"/v1/devices":                      {"GET": d.getDevices},

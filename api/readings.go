@@ -24,7 +24,7 @@ func (d *door) getSeries(w http.ResponseWriter, r *http.Request) error {
 		q.fail("from is after to: no reading can be between them")
 	}
 	if q.values.Has("step") {
-		return d.getWindows(w, r, q, ask)
+		return d.getSeriesWindows(w, r, q, ask)
 	}
 	if q.values.Has("agg") {
 		q.fail("agg needs step, the length of a window")

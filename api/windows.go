@@ -54,9 +54,9 @@ func (q *query) aggregate() cluster.Aggregate {
 	return cluster.Aggregate(slices.Index(cluster.Aggregates, q.oneOf("agg", cluster.Aggregates...)))
 }
 
-// getWindows answers with one row for each window of a series, by time: it is getSeries
-// with a step. GET /v1/windows is getCurves.
-func (d *door) getWindows(w http.ResponseWriter, r *http.Request, q *query, ask cluster.Query) error {
+// getSeriesWindows answers with one row for each window of a series, by time: it is getSeries
+// with a step. GET /v1/windows is getWindows.
+func (d *door) getSeriesWindows(w http.ResponseWriter, r *http.Request, q *query, ask cluster.Query) error {
 	window := cluster.WindowQuery{
 		Device: ask.Device, Resource: ask.Resource, From: ask.From, To: ask.To, Cursor: ask.Cursor,
 		Step: q.step(), Aggregates: []cluster.Aggregate{q.aggregate()},
