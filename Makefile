@@ -155,8 +155,7 @@ bench-disturb: bin/skerry bin/benchlab ## compare acknowledgements with and with
 
 .PHONY: bench-console
 bench-console: bin/skerry bin/benchlab ## time the page on a site with a year of history, after make peers (DIR keeps the site)
-	@NODE_PATH=$${SKERRY_PEERS:-$${XDG_CACHE_HOME:-$$HOME/.cache}/skerry-peers}/node/node_modules CHROMIUM=$$(command -v chromium) \
-	  bin/benchlab console -dir '$(DIR)'
+	@bin/benchlab console -dir '$(DIR)'
 
 .PHONY: bench-door
 bench-door: bin/skerry ## load the devices' door without a site behind it (BENCHTIME, CLIENTS)

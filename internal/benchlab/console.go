@@ -26,8 +26,8 @@ import (
 const (
 	// pagePoll is how often a page asks. The copies of a request are spread over this time.
 	pagePoll = 2 * time.Second
-	// viewedSeries and zoomedSeries have a value a minute.
-	viewedSeries, zoomedSeries = "meter-3500/temperature", "meter-7500/temperature"
+	// These have a value a minute.
+	viewedSeries, zoomedSeries, unreadSeries = "meter-3500/temperature", "meter-7500/temperature", "meter-5500/temperature"
 	// liveSeries is one that the load posts to.
 	liveSeries = "dev-0/temperature"
 )
@@ -81,7 +81,7 @@ func (p *consolePlan) browse(ctx context.Context, node *site.Node) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	g, ctx := errgroup.WithContext(ctx)
-	browser := exec.CommandContext(ctx, "node", "-", "http://"+node.Addresses.HTTP, viewedSeries, zoomedSeries, liveSeries)
+	browser := exec.CommandContext(ctx, "node", "-", "http://"+node.Addresses.HTTP, viewedSeries, zoomedSeries, unreadSeries, liveSeries)
 	browser.Stdin, browser.Stderr = strings.NewReader(consoleScript), os.Stderr
 	browser.Cancel = func() error { return browser.Process.Signal(os.Interrupt) } // it then closes Chromium
 	out, err := browser.StdoutPipe()

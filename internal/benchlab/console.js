@@ -1,28 +1,69 @@
-// Times the page in a real browser: node - URL SERIES ZOOMED-SERIES LIVE-SERIES
+// Times the page in a real browser: node - URL SERIES ZOOMED-SERIES UNREAD-SERIES LIVE-SERIES
 //
 // It prints its figures, then "open". From then on it keeps a page open that follows LIVE-SERIES, and
 // prints the address of each request that the page makes.
-const { chromium } = require('playwright-core')
+//
+// It speaks the DevTools protocol itself: Playwright has each request reported to it, which on two
+// cores makes a first view a quarter slower than anybody sees it.
+const { spawn } = require('node:child_process')
+const { mkdtempSync, rmSync } = require('node:fs')
+const { tmpdir } = require('node:os')
+const { setTimeout: pause } = require('node:timers/promises')
 
-const [url, series, zoomed, live] = process.argv.slice(2)
+const [url, series, zoomed, unread, live] = process.argv.slice(2)
 const [hour, day] = [3600, 86400] // seconds
-const tries = 7
+const tries = 9
 const rest = 500 // ms between two tries
+const opening = 2000 // ms; a new window keeps two cores busy for a second
 
-async function main() {
-  const browser = await chromium.launch({ executablePath: process.env.CHROMIUM, args: ['--disable-background-networking'] })
-  for (const span of [day, 365 * day]) await firstViews(browser, span)
-  const page = await newPage(browser)
-  await page.goto(`${url}/#show=${zoomed}&span=${day}`)
-  await page.evaluate(drawn)
-  for (const span of [hour, day, 30 * day, 365 * day]) await zooms(page, span)
-  await page.evaluate(drawn, `show=${live}&span=${hour}`)
-  console.log('open')
-  page.on('request', (request) => request.url().startsWith(url) && console.log(request.url()))
+const profile = mkdtempSync(tmpdir() + '/benchlab-')
+const browser = spawn('chromium', [
+  '--headless', '--disable-gpu', '--no-first-run', '--disable-background-networking', '--disable-component-update', '--disable-sync',
+  '--remote-debugging-pipe', '--window-size=1280,1000', '--user-data-dir=' + profile, ...(process.getuid() === 0 ? ['--no-sandbox'] : []),
+], { stdio: ['ignore', 'ignore', 'ignore', 'pipe', 'pipe'] })
+process.on('SIGINT', () => browser.kill())
+browser.on('close', () => rmSync(profile, { recursive: true, maxRetries: 5 }))
+
+const calls = [] // who waits for the answer of each id
+let partial = ''
+browser.stdio[4].on('data', (data) => {
+  const messages = (partial + data).split('\0')
+  partial = messages.pop()
+  for (const { id, result, error, method, params } of messages.map(JSON.parse)) {
+    if (error || result?.exceptionDetails) throw new Error(JSON.stringify(error ?? result))
+    if (method === 'Network.requestWillBeSent' && params.request.url.startsWith(url)) console.log(params.request.url)
+    calls[id]?.(result)
+  }
+})
+
+function call(method, params, sessionId) {
+  return new Promise((resolve) => browser.stdio[3].write(JSON.stringify({ id: calls.push(resolve) - 1, method, params, sessionId }) + '\0'))
 }
 
-// newPage has a cache of its own, which is empty.
-const newPage = (browser) => browser.newPage({ viewport: { width: 1280, height: 900 } })
+// open gives a page with a cache of its own, which is empty.
+async function open(hash) {
+  const context = await call('Target.createBrowserContext')
+  const target = await call('Target.createTarget', { url: 'about:blank', ...context })
+  const { sessionId } = await call('Target.attachToTarget', { ...target, flatten: true })
+  await pause(opening)
+  await call('Page.navigate', { url: `${url}/#${hash}` }, sessionId)
+  await pause(rest) // asking the page would slow it down
+  const evaluate = (f, arg) => call('Runtime.evaluate', { expression: `(${f})(${JSON.stringify(arg)})`, awaitPromise: true, returnByValue: true }, sessionId)
+  return { sessionId, run: async (f, arg) => (await evaluate(f, arg)).result.value, close: () => call('Target.disposeBrowserContext', context) }
+}
+
+async function main() {
+  await firstViews('the page as it opens', '')
+  await firstViews('a year', `show=${series}&span=${365 * day}`)
+  const page = await open(`show=${zoomed}&span=${day}`)
+  await page.run(drawn)
+  for (const span of [hour, day, 30 * day]) await zooms(page, zoomed, span)
+  await page.run(drawn, `show=${unread}&span=${day}`)
+  await zooms(page, unread, 365 * day)
+  await page.run(drawn, `show=${live}&span=${hour}`)
+  console.log('open')
+  await call('Network.enable', {}, page.sessionId)
+}
 
 // drawn runs in the page. It gives the ms until the chart is drawn: for a new hash, or for the first time.
 function drawn(hash) {
@@ -37,32 +78,37 @@ function drawn(hash) {
   })
 }
 
-// bytesUntil runs in the page. It counts the answers to all that was asked before a moment.
-const bytesUntil = (ms) => performance.getEntries().reduce((sum, e) => sum + ((e.startTime <= ms && e.transferSize) || 0), 0)
+// loaded runs in the page, before its first poll. Times are in ms.
+function loaded() {
+  const requests = performance.getEntries().filter((e) => e.transferSize)
+  return {
+    sentence: performance.getEntriesByName('first-contentful-paint')[0].startTime,
+    all: Math.max(...requests.map((e) => e.responseEnd)),
+    bytes: requests.reduce((sum, e) => sum + e.transferSize, 0),
+  }
+}
 
-async function firstViews(browser, span) {
-  const times = []
-  let bytes = 0
-  while (times.length < tries) {
-    const page = await newPage(browser)
-    await page.waitForTimeout(rest)
-    await page.goto(`${url}/#show=${series}&span=${span}`)
-    times.push(await page.evaluate(drawn))
-    await page.waitForTimeout(rest)
-    bytes = Math.max(bytes, await page.evaluate(bytesUntil, times.at(-1)))
+async function firstViews(name, hash) {
+  const views = []
+  while (views.length < tries) {
+    const page = await open(hash)
+    const chart = await page.run(drawn)
+    await pause(rest)
+    views.push({ chart, ...await page.run(loaded) })
     await page.close()
   }
-  console.log(`first view of ${span / hour} h: ${summary(times)}, ${Math.round(bytes / 1000)} kB`)
+  console.log(`first view of ${name}: ${Math.round(Math.max(...views.map((view) => view.bytes)) / 1000)} kB`)
+  for (const part of ['sentence', 'chart', 'all']) console.log(`  ${part}: ${summary(views.map((view) => view[part]))}`)
 }
 
 // zooms go to other days each time, where the year has room for that. The gateway has not read their
 // series before, so the first zoom to a year is one from the files.
-async function zooms(page, span) {
+async function zooms(page, name, span) {
   const times = []
   while (times.length < tries) {
-    await page.waitForTimeout(rest)
-    const end = Math.floor(Date.now() / 1000) - (times.length + 1) * (span < 40 * day ? 40 * day : day)
-    times.push(await page.evaluate(drawn, `show=${zoomed}&span=${span}&end=${end}`))
+    await pause(rest)
+    const end = Math.floor(Date.now() / 1000) - (times.length + 1) * (span < 35 * day ? 35 * day : day)
+    times.push(await page.run(drawn, `show=${name}&span=${span}&end=${end}`))
   }
   console.log(`zoom to ${span / hour} h: ${summary(times)}`)
 }
