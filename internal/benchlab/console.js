@@ -57,8 +57,11 @@ async function main() {
   await firstViews('a year', `show=${series}&span=${365 * day}`)
   const page = await open(`show=${zoomed}&span=${day}`)
   await page.run(drawn)
-  for (const span of [hour, day, 30 * day]) await zooms(page, zoomed, span)
+  await page.run(() => document.querySelector('.chart').dispatchEvent(new Event('pointerenter')))
+  await pause(rest) // with that of the first zoom, a second from pointing to clicking
+  for (const span of [365 * day, 30 * day, day, hour]) await zooms(page, zoomed, span)
   await page.run(drawn, `show=${unread}&span=${day}`)
+  console.log('without pointing at the chart first:')
   await zooms(page, unread, 365 * day)
   await page.run(drawn, `show=${live}&span=${hour}`)
   console.log('open')
@@ -101,8 +104,7 @@ async function firstViews(name, hash) {
   for (const part of ['sentence', 'chart', 'all']) console.log(`  ${part}: ${summary(views.map((view) => view[part]))}`)
 }
 
-// zooms go to other days each time, where the year has room for that. The gateway has not read their
-// series before, so the first zoom to a year is one from the files.
+// zooms go to other days each time, where the year has room for that.
 async function zooms(page, name, span) {
   const times = []
   while (times.length < tries) {

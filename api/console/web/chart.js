@@ -8,7 +8,7 @@ import { Picture } from './pictures.js'
 import { go, place, shortest } from './place.js'
 import { usePlot } from './plot.js'
 import { every, useLoaded } from './site.js'
-import { isDrawable, loadPoints, loadWindows } from './windows.js'
+import { isDrawable, loadPoints, loadWindows, readAhead } from './windows.js'
 import { durationText, momentText, numberText, say, valueText } from './words.js'
 
 const spans = [900, 3600, 86400, 7 * 86400, 365 * 86400] // seconds
@@ -40,7 +40,7 @@ export function Chart({ names, readings }) {
   const frames = useFrames({ span, end })
   const zoom = (from, to) => go({ show: names, span: Math.round(Math.max(shortest, to - from)), end: to >= now() - 1 ? 0 : Math.round(to) })
   return names.length > 0 && html`
-    <section class="card chart" aria-label=${say('Chart')}>
+    <section class="card chart" aria-label=${say('Chart')} onPointerEnter=${() => readAhead(data?.lines[0]?.reading)}>
       <${Toolbar} span=${span} end=${end} zoom=${zoom} />
       <${Problem} error=${refusal} />
       ${data?.lines.length > 0 && html`<${Lines} data=${data} frames=${frames} readings=${readings} zoom=${zoom} />`}

@@ -1,5 +1,5 @@
 // Series in windows of time, as lines are drawn of them.
-import { hasClock, nameOf, read, timeOf } from './gateway.js'
+import { hasClock, nameOf, now, read, timeOf } from './gateway.js'
 
 export function isDrawable(reading) {
   return reading.value !== undefined || reading.flag !== undefined
@@ -52,4 +52,22 @@ export function columnsOf(reading, points, end) {
     rows = [...points, [end, ...Array(3).fill(points.at(-1)[1])]]
   }
   return [0, 1, 2, 3].map((column) => rows.map((row) => row[column]))
+}
+
+const day = 86400
+const mostDaily = 3000 // readings of a series that is read ahead
+const readAlready = new Set() // names
+
+// readAhead has the gateway take a year of a series out of its files, once, before somebody zooms
+// out to it. It keeps a few such years in memory, but none of a quick series or a wrong clock.
+export async function readAhead(reading) {
+  if (!reading || !hasClock(reading) || readAlready.has(nameOf(reading))) return
+  readAlready.add(nameOf(reading))
+  const days = (n) => ({ from: Math.floor(now()) - n * day, to: Math.ceil(now()), step: day })
+  try {
+    const [{ count }] = (await loadWindows([reading], days(2))).values()
+    if (count.length > 0 && Math.max(...count) <= mostDaily) await Promise.all([loadWindows([reading], days(366)), read('/v1/frames', days(366))])
+  } catch {
+    // The zoom then takes longer, and says what is wrong.
+  }
 }
