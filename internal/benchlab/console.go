@@ -113,10 +113,10 @@ func (p *consolePlan) browse(ctx context.Context, node *site.Node) error {
 
 // compare prints a line for each round.
 func (p *consolePlan) compare(ctx context.Context) error {
-	for range p.rounds {
+	for round := range p.rounds {
 		var core, p99 [2]float64
-		for i, pages := range []int{p.pages, 0} {
-			p.copies.Store(int64(pages))
+		for _, i := range []int{round % 2, 1 - round%2} { // each goes first in turn
+			p.copies.Store(int64(p.pages * (1 - i)))
 			p.load.Seed = rand.Uint64()
 			r, err := bench.Run(ctx, p.load)
 			if err := errors.Join(err, ctx.Err()); err != nil {
